@@ -2,10 +2,9 @@ import itertools
 import re
 from collections import Counter
 from dataclasses import replace
+from random import Random
 
 import pytest
-from hypothesis import HealthCheck, given, settings
-from hypothesis import strategies as st
 
 from lessons import params
 from lessons.run.recorder import record
@@ -356,23 +355,21 @@ def test_the_same_id_can_be_enqueued_again_and_under_another_type():
 
 
 def test_whoever_presses_only_buttons_gets_only_sound_runs():
-    seen = Counter()
+    """From an empty queue, and from one in which two workers hold a job: chance seldom gets there by itself."""
+    seen, chance = Counter(), Random(1)
 
-    @settings(max_examples=20, deadline=None, suppress_health_check=[HealthCheck.too_slow])
-    @given(data=st.data(), queue=st.sampled_from(["lesson", "hardened"]), attempts=st.integers(1, 3))
-    def press(data, queue, attempts):
-        p = Params(ops="none", queue=queue, max_attempts=attempts)
+    for ops, queue, attempts in itertools.product(["none", TAKEN_OVER] * 3, ["lesson", "hardened"], [1, 2, 3]):
+        p = Params(ops=ops, queue=queue, max_attempts=attempts)
         for _ in range(30):
             now = drive.controls(p, record(run, p))
-            assert len(p.operations) == len(now.moves)
+            assert len(p.operations) == len(now.moves), p
             pressed = {id: button.params for id, button in buttons(now).items() if button.params and id != "again"}
-            adding = [Params(ops=value, queue=queue, max_attempts=attempts) for value, _ in now.groups[0].menu.options]
+            adding = [replace(p, ops=value) for value, _ in now.groups[0].menu.options]
             adding += [pressed.pop(id) for id in ("enqueue-receipt", "undo") if id in pressed]
-            ways = [adding, *[list(pressed.values())] * 3] if pressed else [adding]
-            p = data.draw(st.sampled_from(data.draw(st.sampled_from(ways))))
+            p = chance.choice(list(pressed.values()) if pressed and chance.random() < 0.75 else adding)
             assert p == params.read(Params, params.query(p))
         for step, changes, state in record(run, p).folded():
-            assert state.queues[0].balanced
+            assert state.queues[0].balanced, p
             seen[step.label] += 1
             seen.update(f"attempt {job.attempts}" for _, job in changes.jobs)
 
@@ -380,10 +377,6 @@ def test_whoever_presses_only_buttons_gets_only_sound_runs():
         *("claim", "ack", "retry", "dead", "crash", "lease expired", "lost", "renew", "release", "replay", "idle"),
         *("ignored", "refused", "attempt 3"),
     ]
-    for _ in range(10):  # until each was reached: chance may leave one out
-        press()
-        if all(seen[kind] for kind in reached):
-            break
     assert [] == [kind for kind in reached if not seen[kind]]
 
 
