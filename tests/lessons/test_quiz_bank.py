@@ -646,10 +646,10 @@ def banks(draw):
 NARROW = [("write", 1), ("predict", 1), ("choose", 1), ("choose", 2), ("choose", 3), ("choose", 4)]
 
 
-def test_any_bank_gives_the_draws_that_it_is_enough_for_and_then_repeats_no_more_than_it_must():
+def test_any_bank_gives_the_draws_that_it_is_enough_for_and_then_repeats_no_more_than_it_must(until_reached):
     reached = Counter()
 
-    @settings(max_examples=150, deadline=None, derandomize=True)
+    @settings(max_examples=150)
     @given(banks(), st.integers(0, 99))
     @example([made_up(f"f{number}", *cell) for number, cell in enumerate(NARROW)], 0)
     def draw_all(bank, seed):
@@ -672,11 +672,10 @@ def test_any_bank_gives_the_draws_that_it_is_enough_for_and_then_repeats_no_more
         reached["nothing is left"] += 5 * whole == len(bank)
         reached["one is in no five"] += len(set().union(*fives)) < len(bank)
 
-    draw_all()
     cases = [*(f"{fresh} fresh" for fresh in range(6)), "1 draws", "2 draws", "a kind runs out"]
     cases += ["the objectives run out", "nothing is left", "one is in no five"]
 
-    assert [] == [case for case in cases if not reached[case]]
+    until_reached(draw_all, reached, cases)
 
 
 @pytest.mark.parametrize(

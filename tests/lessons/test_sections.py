@@ -7,7 +7,7 @@ from functools import cache
 from urllib.parse import parse_qsl, urlsplit
 
 import pytest
-from hypothesis import HealthCheck, given, reject, settings
+from hypothesis import given, reject, settings
 from hypothesis import strategies as st
 
 from lessons import contents, excerpts, params
@@ -80,10 +80,10 @@ def texts(field):
 
 
 @each_section
-def test_whatever_is_asked_the_run_is_sound(section):
+def test_whatever_is_asked_the_run_is_sound(section, until_reached):
     seen, few = Counter(), FEW.get(section.slug, {})
 
-    @settings(max_examples=15, deadline=None, suppress_health_check=[HealthCheck.too_slow])
+    @settings(max_examples=15, deadline=None)
     @given(st.fixed_dictionaries({}, optional={field.name: texts(field) for field in params.fields(section.Params)}))
     def check(query):
         for name, most in few.items():
@@ -94,12 +94,7 @@ def test_whatever_is_asked_the_run_is_sound(section):
             reject()  # values that do not go together
         seen.update(step.label for step in sound_run(section, asked))
 
-    default = {step.label for step in section.record(section.Params()).steps}
-    for _ in range(10):  # until all that the default run does was done in others, too: chance may leave a kind out
-        check()
-        if default <= set(seen):
-            break
-    assert set() == default - set(seen)
+    until_reached(check, seen, {step.label for step in section.record(section.Params()).steps})
 
 
 def sound_run(section, asked):

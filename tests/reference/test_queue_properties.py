@@ -8,7 +8,8 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import ClassVar
 
-from hypothesis import HealthCheck, settings
+import pytest
+from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import (
     RuleBasedStateMachine,
@@ -24,11 +25,7 @@ from lessons.reference.hardened_queue import DeadId, HardenedQueue, IdConflict, 
 from lessons.reference.job_queue import JobQueue, QueueOptions
 
 VISIBILITY_MS = 30
-# A busy machine is no failure.
-SETTINGS = settings(
-    deadline=None, max_examples=60, stateful_step_count=80, suppress_health_check=[HealthCheck.too_slow]
-)
-MOST_ROUNDS = 20
+SETTINGS = settings(deadline=None, max_examples=60, stateful_step_count=80)
 
 which = st.integers(0, 1_000)
 """Which of several: modulo how many there are."""
@@ -51,15 +48,14 @@ def pick(which, several):
     return several[which % len(several)] if several else None
 
 
-def runs(machine, reached):
-    """Run the machine until each kind of event in `reached` has happened several times; as a rule two rounds do."""
-    machine.seen = Counter()
-    for _ in range(MOST_ROUNDS):
-        run_state_machine_as_test(machine, settings=SETTINGS)
-        seldom = {event: machine.seen[event] for event in reached if machine.seen[event] < 5}
-        if not seldom:
-            return
-    assert {} == seldom
+@pytest.fixture
+def runs(until_reached):
+    def runs(machine, reached):
+        """Run the machine until each kind of event in `reached` has happened several times."""
+        machine.seen = Counter()
+        until_reached(lambda: run_state_machine_as_test(machine, settings=SETTINGS), machine.seen, reached, times=5)
+
+    return runs
 
 
 # The hardened queue does what a simple one does that looks at every job each time.
@@ -469,7 +465,7 @@ REACHED = [
 ]
 
 
-def test_the_hardened_queue_is_a_fast_version_of_the_model():
+def test_the_hardened_queue_is_a_fast_version_of_the_model(runs):
     runs(Hardened, REACHED)
 
 
@@ -482,7 +478,7 @@ class HardenedOnATurningClock(Hardened):
         self.seen["set back"] += 1
 
 
-def test_it_stays_one_on_a_clock_that_is_set_back_and_forth():
+def test_it_stays_one_on_a_clock_that_is_set_back_and_forth(runs):
     runs(HardenedOnATurningClock, ["set back", "claim: after a lease that ended", "claim: after a failure"])
 
 
@@ -578,7 +574,7 @@ class Orderly(RuleBasedStateMachine):
         assert self.lesson.pending == self.hardened.pending
 
 
-def test_both_queues_do_the_same_for_workers_that_report_in_time_or_not_at_all():
+def test_both_queues_do_the_same_for_workers_that_report_in_time_or_not_at_all(runs):
     runs(Orderly, ["attempt 1", "attempt 2", "attempt 3", "repeat", "crash", "done", "retry", "dead"])
 
 
@@ -645,5 +641,5 @@ class OnlyHolders(RuleBasedStateMachine):
         assert leased == {id: end_ms for id, end_ms in self.holders.items() if end_ms > now}
 
 
-def test_the_lessons_queue_loses_nothing_while_only_the_holder_reports():
+def test_the_lessons_queue_loses_nothing_while_only_the_holder_reports(runs):
     runs(OnlyHolders, ["done", "retry", "dead", "late", "after a crash", "past the limit"])

@@ -144,15 +144,13 @@ class Operations(RuleBasedStateMachine):
 @pytest.mark.parametrize(
     "queue, policy", [(JobQueue, None), (HardenedQueue, "safe"), (HardenedQueue, "other")], ids=str
 )
-def test_the_state_folded_from_the_facts_is_the_queues(queue, policy):
+def test_the_state_folded_from_the_facts_is_the_queues(queue, policy, until_reached):
     REACHED.clear()
     machine = type("Machine", (Operations,), {"kind": queue, "policy": (POLICIES[policy],) if policy else ()})
-    run_state_machine_as_test(
-        machine, settings=settings(max_examples=60, stateful_step_count=60, deadline=None, derandomize=True)
-    )
-
+    some = settings(max_examples=60, stateful_step_count=60)
     never = {facts.EnqueueRefused} if policy == "other" else set()
-    assert set() == {kind.__name__ for kind in (EACH | ONLY[queue]) - never if not REACHED[kind]}
+
+    until_reached(lambda: run_state_machine_as_test(machine, settings=some), REACHED, (EACH | ONLY[queue]) - never)
 
 
 def crowd(jobs, lab):
