@@ -1,9 +1,10 @@
 // A run that is driven by hand. Its links and forms work without this file; with it they keep focus and what is
 // unfolded. What a press asks for changes with every answer, so a quick second press waits for the first.
 
-import { giveUp, leave, say } from "./app.js";
+import { giveUp, keep, kept, leave, say } from "./app.js";
 import { isLed, tell } from "./progress.js";
 
+const EVERY = "queue-lab:every"; // whether the reader wants all buttons
 const waiting = [];
 let busy = false;
 
@@ -56,19 +57,7 @@ async function follow(control) {
   await htmx.ajax("GET", address, { source: lab, target: lab, select: "#lab", swap: "outerMorph", push: "true" });
   for (const id of open) document.getElementById(id)?.setAttribute("open", "");
   if (chosen) document.getElementById("goal").focus({ preventScroll: true });
-  if (every) remember(every === "0");
-}
-
-// Whether the reader wants all buttons.
-const EVERY = "queue-lab:every";
-function remember(every) {
-  try {
-    if (every) localStorage.setItem(EVERY, "yes");
-    else localStorage.removeItem(EVERY);
-  } catch { /* refused: then it counts for this page alone */ }
-}
-function remembered() {
-  try { return localStorage.getItem(EVERY) === "yes"; } catch { return false; }
+  if (every) keep(EVERY, every === "0" ? "yes" : "");
 }
 
 document.addEventListener("click", (event) => {
@@ -97,7 +86,7 @@ document.addEventListener("submit", (event) => {
 const said = new Set();
 let keeping;
 
-function keep() {
+function tellGoals() {
   if (isLed()) return [];
   const goals = [...document.querySelectorAll("[data-unkept]")];
   if (goals.length) keeping = tell();
@@ -131,14 +120,14 @@ function follows() {
 document.addEventListener("htmx:after:swap", () => {
   if (document.getElementById("drive")) follows();
   if (held && document.activeElement === document.body) document.getElementById(held)?.focus();
-  const titles = keep();
+  const titles = tellGoals();
   const next = document.querySelector("#h-goal .title");
   if (titles.length) say(`Goal reached: ${titles.join(" ")} ${next ? `Next: ${next.textContent}` : "All goals are reached."}`);
 });
-keep();
+tellGoals();
 
 const fewer = document.querySelector('[data-every="0"]');
-if (fewer && remembered()) {
+if (fewer && kept(EVERY)) {
   const lab = document.getElementById("lab");
   htmx.ajax("GET", fewer.href, { source: lab, target: lab, select: "#lab", swap: "outerMorph", replace: "true" });
 }

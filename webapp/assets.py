@@ -27,13 +27,14 @@ from webapp.turns import let_others_go
 SMALL = 500  # bytes; below it compression gains less than its header costs
 LARGE = 250_000  # bytes; from here on the best compression takes a second or more: too long for a start
 FORMS = {"br": ".br", "gzip": ".gz"}  # encoding, the preferred first -> ending of the file that has it
-LEVEL = 4  # of 9 for pages: a quarter faster than 5, and 4 % larger
+LEVEL = 5  # of 9 for pages: higher ones take longer and gain little
 PIECE = 100_000  # bytes of a page that are compressed in one go: a few milliseconds
 FIXED = ("vendor/pyodide",)  # it loads its own files, by their names, from one folder
 REFERENCE = re.compile(r"""(?<=["'(])\.{1,2}/[\w./-]+\.\w+(?=["')?#])""")
-# A fifth of what our files weigh, and nothing to a browser: in a script those that have a line to themselves. The lines
-# stay, with their numbers.
-COMMENTS = re.compile(r"^[ \t]*//.*", re.MULTILINE), re.compile(r"/\*.*?\*/", re.DOTALL)
+# A quarter of what our files weigh, and nothing to a browser: comments, and the spaces that lay the source out. The
+# lines of a script stay, with their numbers; a comment stays where a quote in it leaves a doubt whether it is one.
+IDLE_IN_SCRIPT = re.compile(r"""^ *//.*|^ +|(?<=[;{,]) // [^"`\n]*$""", re.MULTILINE)
+IDLE_IN_SHEET = re.compile(r"""/\*.*?\*/\s*|("[^"\n]*"|'[^'\n]*')|(?<=[{};:,])\s+|;?\s+(?=[{}])""", re.DOTALL)
 TYPES = MimeTypes()  # Python's own table: a machine's can say that .js is text/plain
 TYPES.add_type("text/javascript", ".js")
 TYPES.add_type("text/javascript", ".mjs")
@@ -111,7 +112,8 @@ def load(folder: Path) -> dict[str, Asset]:
                     address = posixpath.relpath(add(target, *users, name).address, posixpath.dirname(name) or ".")
                     return address if address.startswith("../") else f"./{address}"
 
-                said = COMMENTS[name.endswith(".css")].sub("", body.decode())
+                text = body.decode()
+                said = IDLE_IN_SHEET.sub(r"\1", text) if name.endswith(".css") else IDLE_IN_SCRIPT.sub("", text)
                 body = REFERENCE.sub(hashed, said).encode()
             folder_digest = next((digest for top, digest in fixed.items() if name.startswith(f"{top}/")), "")
             forms = tuple(compressed.get(name + ending) for ending in FORMS.values())

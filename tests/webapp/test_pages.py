@@ -707,12 +707,12 @@ MOST_BYTES = 60_000
 
 @pytest.mark.parametrize("slug", [section.slug for section in contents.sections()])
 def test_a_first_visit_weighs_little(client, slug):
-    """The page with all that it needs, compressed as it is sent."""
+    """The page with all that it needs, compressed as for a class: over plain http no browser takes Brotli."""
     sizes, needed = {}, [f"/{slug}"]
     while needed:
         address = needed.pop()
         if address not in sizes:
-            sizes[address] = len(client.get(address, headers={"Accept-Encoding": "gzip, br"}).data)
+            sizes[address] = len(client.get(address, headers={"Accept-Encoding": "gzip"}).data)
             text = client.get(address).text
             needed += NEEDS.findall(text) if address == f"/{slug}" else []
             needed += [f"/static/{name}" for name in IMPORTS.findall(text) if "vendor" not in address]
