@@ -1,7 +1,7 @@
 // A run that waits with a question. Its forms and links work without this file; with it the run plays on from the
 // question to the answer, and what stood behind the question comes into the text where it is.
 
-import { forgetAhead, go, keep, kept, say } from "./app.js";
+import { forgetAhead, go, keep, kept, leave, say } from "./app.js";
 import { tell } from "./progress.js";
 
 const OPEN = "queue-lab:open"; // whether the reader wants to see everything at once
@@ -133,6 +133,7 @@ document.addEventListener("click", async (event) => {
     await show(address, { replace: "true" });
     return $("#unfold a").focus({ preventScroll: true });
   }
+  leave(address, "stop");
   await show(address, { push: "true" });
   $("#ask").scrollIntoView({ block: "center" });
   $("#ask").focus({ preventScroll: true });

@@ -7,7 +7,7 @@ let ended = false;
 let atEnd = false;
 let used = false; // scrolled, pressed or typed in: a page that fits the screen is not read by being opened
 let told = null;
-let led = false; // by the text to where the stage is: what that run reaches, nobody has done
+let pressed = false; // whether a button of the queue has brought the stage to where it is
 let sent = Promise.resolve();
 
 // Gives a promise that is kept once the server knows the place, or could not be told in a while; then it is told anew.
@@ -15,6 +15,7 @@ export function tell() {
   if (!form?.isConnected) return sent; // an answer that says what is wrong took the chapter's place
   const place = location.pathname + (location.search.length > 4000 ? "" : location.search);
   const address = ended ? form.action : form.dataset.place;
+  const led = isLed();
   const what = `${address} ${place} ${led}`;
   if (told === what) return sent;
   told = what;
@@ -32,8 +33,14 @@ export function tell() {
   return (sent = sent.then(send).catch(again));
 }
 
-document.addEventListener("stage:go", ({ detail }) => (led = detail.by === "stop"));
-export const isLed = () => led;
+document.addEventListener("stage:go", ({ detail }) => (pressed = detail.by === "button"));
+addEventListener("popstate", () => (pressed = false));
+
+// Whether the operations on the stage are those of a link or a question of the text: what they reach, nobody has done.
+export function isLed() {
+  const ops = ({ search }) => new URLSearchParams(search).get("ops");
+  return !pressed && [...document.querySelectorAll('.words :is([data-go], [data-ask])[href*="ops="]')].map(ops).includes(ops(location));
+}
 
 if (form) {
   const look = () => {

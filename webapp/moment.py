@@ -123,7 +123,7 @@ def panels(here: Asked, asks: "Sequence[Item]" = ()) -> dict[str, Panel]:
         life = lifecycle.life(recording, main, state)
         add("life", life, life=life)
     seen, path = listings(here), " → ".join(_path(main))
-    if here.view == "present":  # there is room for one: that in which a line acts
+    if here.view == "present" or here.section.controls:  # there is room for one: that in which a line acts
         seen = [one for one in seen if one.current][:1] or seen[:1]
     shows = tuple((one.name, one.file, one.current, one.calling) for one in seen)
     add("listings", (shows, path), listings=seen, path=path)
@@ -148,7 +148,7 @@ def _board(queues: Sequence[QueueState], touched: str | None, cards: int) -> lis
     for nth, queue in enumerate(queues):
         lanes = []
         for lane in LANES:
-            jobs = _lane(queue, lane, cards)
+            jobs = _lane(queue, lane, cards, touched)
             here = touched if any(job.id == touched for job in jobs.shown) else None
             count = queue.count(lane)
             row = {"id": f"lane-{nth}-{lane}", "lane": lane, "count": count, "jobs": jobs}
@@ -433,15 +433,20 @@ def _path(step: Step) -> list[str]:
 
 
 def _cards(parts: Parts, view: str) -> int:
-    """How many jobs of a lane are shown."""
-    return FEW_CARDS if parts.many and view == "present" else LANE_CARDS
+    """How many jobs of a lane are shown: of many jobs one, so that all lanes are in view."""
+    return LANE_CARDS if not parts.many else FEW_CARDS if view == "present" else 1
 
 
-def _lane(queue: QueueState, lane: str, cards: int) -> Some:
+def _lane(queue: QueueState, lane: str, cards: int, touched: str | None) -> Some:
+    """The first jobs of a lane; the one that the step is about is among them wherever it stands."""
     jobs = queue.lane(lane)
     if lane in ("dead", "done"):
         jobs.reverse()  # the newest first: it is the one that people look for
-    return Some(tuple(jobs[:cards]), max(0, len(jobs) - cards))
+    shown = jobs[:cards]
+    if len(jobs) > cards:
+        place = next((place for place, job in enumerate(jobs) if job.id == touched), 0)
+        shown[-1] = jobs[max(place, cards - 1)]
+    return Some(tuple(shown), len(jobs) - len(shown))
 
 
 def _numbered(effects: Sequence[Reached]) -> list[tuple[Reached, int]]:

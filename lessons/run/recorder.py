@@ -124,11 +124,15 @@ class Recorder:
         found, cause = self._at_work_on()
         self.record(facts.Refused, party, "", "", attempt, found, cause=cause)
 
-    def stand_by(self, why: str) -> None:
-        """The actor has nothing to do. A function that only says so is not what acts: its caller is."""
+    def stand_by(self, why: str, made: object = None) -> None:
+        """The actor has nothing to do. A function that only says so is not what acts: its caller is, and within it the
+        constructor of what was just `made`."""
         self.record(facts.StoodBy, why)
-        calls = self.steps[-1].calls
-        self.steps[-1] = self.steps[-1]._replace(calls=calls[:-1] or calls)
+        calls = self.steps[-1].calls[:-1] or self.steps[-1].calls
+        code = getattr(type(made).__init__, "__code__", None)
+        if code and (inside := place(code.co_filename, code.co_firstlineno)):
+            calls = (*calls, inside)
+        self.steps[-1] = self.steps[-1]._replace(calls=calls)
 
     def crash(self, how: str) -> None:
         """The actor's process dies here, "right after it has sent the receipt": nothing more of it happens."""

@@ -141,7 +141,7 @@ def empty_queue(p: Params, clock: ManualClock, lab: Recorder) -> Any:
     policy = Policy(dead_id=p.dead_id, free_releases=p.free_releases, pause_from=p.pause_from, one_limit=p.one_limit)
     queue = lab.watch(which_queue.new(p.queue, clock, options, policy))
     lease, most = f"leases of {seconds(p.visibility_ms)}s", f"max attempts {p.max_attempts}"
-    lab.stand_by(f"here is an empty queue, with {lease} and {most}")
+    lab.stand_by(f"here is an empty queue, with {lease} and {most}", made=queue)
     lab.also_print(f"t=0s an empty queue: {most}, {lease}")
     return queue
 

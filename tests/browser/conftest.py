@@ -15,6 +15,7 @@ import pytest
 from axe_playwright_python.base import AXE_SCRIPT
 from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import Browser, Error, Page, ViewportSize, expect, sync_playwright
+from telling import KNOWN
 
 ROOT = Path(__file__).resolve().parents[2]
 NO_CHROMIUM = "no Chromium: install one, or name it in QUEUE_LAB_CHROMIUM"
@@ -152,11 +153,6 @@ class Tabs:
 
 
 NAMES = "Object.getOwnPropertyNames(globalThis).length"
-# What a page has begun to tell the server is told: the answer may bring a cookie, which must not meet the next test.
-KNOWN = """async () => {
-  const progress = performance.getEntriesByType("resource").find(({ name }) => name.includes("/progress."));
-  if (progress) await (await import(progress.name)).tell();
-}"""
 
 
 @pytest.fixture(scope="session")

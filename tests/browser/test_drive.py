@@ -3,6 +3,7 @@
 import pytest
 from places import COVERED
 from playwright.sync_api import Page, Route, expect
+from telling import KNOWN
 
 from lessons import contents
 from lessons.s02_job_queue.demo import MOST_OPERATIONS
@@ -228,6 +229,33 @@ def test_what_the_text_leads_to_reaches_no_goal_and_whoever_goes_on_from_there_d
     page.goto("/progress")
 
     expect(page.locator("main")).to_contain_text("Put a job into the queue")
+
+
+@pytest.mark.parametrize("then", ["reload", "step", "back", "question"])
+def test_a_run_of_the_text_is_not_the_readers_however_it_is_looked_at(open_page, then) -> None:
+    page = open_page(f"/{SLUG}", reduced_motion="reduce", **window((1440, 900)))
+    page.get_by_role("link", name="what becomes of the job").click()
+    expect(page.locator(".sentence")).to_contain_text("dead letters")
+    match then:
+        case "reload":
+            page.reload()
+        case "step":
+            page.locator("#t-back").click()
+            expect(page.locator(".sentence")).to_contain_text("claims")
+        case "back":
+            press(page, "again", "an empty queue")
+            page.go_back()
+            expect(page.locator(".sentence")).to_contain_text("dead letters")
+        case "question":
+            press(page, "again", "an empty queue")
+            page.locator("a[data-ask][href*='fail.A+enqueue.invoice']").first.click()
+            page.locator("#ask").get_by_role("button", name="Skip").click()
+            expect(page.locator(".outcome")).to_be_visible()
+    page.wait_for_load_state()
+    page.evaluate(KNOWN)
+    page.goto("/progress")
+
+    expect(page.locator("main")).not_to_contain_text("Put a job into the queue")
 
 
 @beside_and_above

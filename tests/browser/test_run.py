@@ -1,7 +1,6 @@
 """The run on a page, as a person uses it."""
 
 import json
-import random
 import re
 import signal
 
@@ -705,9 +704,9 @@ def test_first_connection_that_fails_is_tried_again(open_page) -> None:
     assert len(refused) == 1
 
 
-# Steps through a run by the events of its stream, and looks after each step, up to 60 of them. What moves, lies outside
-# of its room, is cut where it must not be, or is not where the eye looks for it, is told.
-LOOK = """async (count) => {
+# Steps through a run by the events of its stream, and looks after each step, up to `count` of them. What moves, lies
+# outside of its room, is cut where it must not be, or is not where the eye looks for it, is told.
+LOOK = """async ({ count, each = 1 }) => {
   const told = new Set(), places = {};
   const inside = (one, box) => one.top >= box.top - 2 && one.bottom <= box.bottom + 2 && one.left >= box.left - 2;
   const look = (step) => {
@@ -745,7 +744,24 @@ LOOK = """async (count) => {
       told.add(`step ${step}: ${one.className} of ${one.closest(".panel").id} is left out`);
     }
   };
+  const lookAtStrip = (step) => {
+    const box = moment.querySelector(".picture-scroll"), spared = box.querySelectorAll(".picture-row.unseen").length;
+    const room = box.getBoundingClientRect().toJSON();
+    room.top = box.querySelector(".axis-labels").getBoundingClientRect().bottom;
+    for (const row of box.querySelectorAll(".picture-row:not(.unseen)")) {
+      if (!inside(row.getBoundingClientRect(), room)) told.add(`step ${step}: ${row.dataset.row} is cut in the strip`);
+    }
+    if (box.querySelector("[data-touched]") && !box.querySelector("[data-touched]:not(.unseen)")) {
+      told.add(`step ${step}: nothing of it is in the strip`);
+    }
+    if (spared !== parseInt(box.dataset.spared || 0)) told.add(`step ${step}: rows are not counted in the strip`);
+  };
   const lookBeside = (step) => {
+    if (innerWidth < 1024) return moment.querySelector(".drive") || lookAtStrip(step);
+    for (const count of moment.querySelectorAll(".many:not(.several) .count")) {
+      const rect = count.getBoundingClientRect(), end = count.parentElement.getBoundingClientRect().right;
+      if (!inside(rect, board.getBoundingClientRect()) || rect.right > end + 1) told.add("a lane's count is not seen");
+    }
     const whole = moment.querySelectorAll(".job").length > 2 ? [] : moment.querySelectorAll(".lane");
     // A run of many jobs has more rows than room: those in which something happens are seen.
     const many = moment.querySelectorAll(".of-job").length > 8;
@@ -762,7 +778,7 @@ LOOK = """async (count) => {
   };
   const begun = async () => {
     const address = new URL(run.dataset.stream, location.href);
-    const wanted = { still: 1, each: 1, from: 0, step: transport.dataset.step }; // from 0 the first one has all panels
+    const wanted = { still: 1, each, from: 0, step: transport.dataset.step }; // from 0 the first one has all panels
     for (const [name, value] of Object.entries(wanted)) address.searchParams.set(name, value);
     const reader = (await fetch(address)).body.pipeThrough(new TextDecoderStream()).getReader();
     const parts = [""];
@@ -788,8 +804,9 @@ LOOK = """async (count) => {
   }
   return [events.length, [...told]];
 }"""
-# Of the presenter view's windows only the shape counts: its type grows with them.
+# Of the presenter view's windows the shape counts most: its type grows with them.
 PRESENTED = ((1280, 720), (1024, 768), (1280, 587))
+ALSO_PRESENTED = ((1920, 1080), (1920, 947), (1024, 635))
 
 
 @pytest.mark.parametrize("slug", [section.slug for section in contents.sections()])
@@ -800,24 +817,56 @@ def test_nothing_moves_or_is_cut_while_one_steps(open_page, slug) -> None:
         for width, height in sizes:
             page.set_viewport_size({"width": width, "height": height})
 
-            steps, told = page.evaluate(LOOK, 60)
+            steps, told = page.evaluate(LOOK, {"count": 60})
             assert (steps > 5, told) == (True, []), (slug, view, width, height)
         for width, height in ((768, 1024), (390, 844)) if view == "page" else ():  # where panels scroll
             page.set_viewport_size({"width": width, "height": height})
-            assert [] == [one for one in page.evaluate(LOOK, 12)[1] if one.endswith("moves")], (slug, width)
+            _, told = page.evaluate(LOOK, {"count": 60})
+            assert [] == [one for one in told if one.endswith(("moves", "strip"))], (slug, width)
 
 
-def test_nor_in_the_presenter_view_of_the_runs_that_pages_link_to(open_page) -> None:
-    """Others each time: there are a hundred and fifty, and most have no section of their own."""
-    page = open_page("/", reduced_motion="reduce")
-    for slug in random.sample([section.slug for section in contents.sections() if "?" in section.text], 3):
-        page.goto(f"/{slug}?open=1")
-        links = page.locator(".words a[data-go=lab]").evaluate_all("all => all.map(({ search }) => search)")
-        page.goto(f"/{slug}{random.choice(links)}&view=present")
-        for width, height in PRESENTED:
-            page.set_viewport_size({"width": width, "height": height})
+def test_the_whole_stage_has_the_rows_for_which_the_strip_has_no_room(open_page) -> None:
+    page = open_page("/fan-out?step=last", viewport={"width": 390, "height": 844})
+    spared = page.locator(".picture-row.unseen")
+    expect(spared.first).to_be_attached()
+    expect(page.locator(".of-party.unseen")).to_have_count(0)
+    page.get_by_label("Whole stage").check()
+    expect(spared).to_have_count(0)
+    page.get_by_label("Whole stage").uncheck()
+    expect(spared.first).to_be_attached()
+    page.set_viewport_size({"width": 1440, "height": 900})
+    expect(spared).to_have_count(0)
 
-            assert [] == page.evaluate(LOOK, 5)[1], (page.url, width, height)
+
+def linked_runs() -> list[str]:
+    """The default run of each section, and all that a text links to, each at its first step."""
+    runs = {f"/{section.slug}": {"step=1"} for section in contents.sections()}
+    for chapter in (*contents.chapters(), *contents.sections()):
+        for path, query in re.findall(r"\]\(([\w/-]*)\?([^)#]*)", chapter.text):
+            asked = [one for one in query.split("&") if not one.startswith(("step=", "view=", "play="))]
+            runs.get(path or f"/{chapter.slug}", set()).add("&".join([*sorted(asked), "step=1"]))
+    return sorted(f"{path}?{query}" for path, queries in runs.items() for query in queries)
+
+
+ONCE_CUT = ("/fan-out?failing=warehouse&failures=1&orders=3&warehouse_ms=5000&step=1",)
+
+
+@pytest.mark.parametrize(
+    "run", [*ONCE_CUT, *(pytest.param(run, marks=pytest.mark.thorough) for run in linked_runs() if run not in ONCE_CUT)]
+)
+def test_nor_in_the_presenter_view_of_the_runs_that_pages_link_to(open_page, pytestconfig, run) -> None:
+    """At every step; of a crowd with its thousands, at those to which a clicker leads."""
+    page = open_page("/healthz", reduced_motion="reduce")
+    page.goto(run, timeout=120_000)
+    steps = int(page.locator("#transport").get_attribute("data-total"))
+    page.goto(f"{run}&view=present")
+    told = {}
+    for width, height in PRESENTED + ALSO_PRESENTED * pytestconfig.getoption("thorough"):
+        page.set_viewport_size({"width": width, "height": height})
+        seen, told[width, height] = page.evaluate(LOOK, {"count": steps + 1, "each": int(steps <= 1500)})
+        assert seen >= (steps if steps <= 1500 else 5)
+
+    assert {} == {size: faults[:4] for size, faults in told.items() if faults}
 
 
 @pytest.mark.parametrize(

@@ -249,3 +249,17 @@ def test_a_long_text_is_gzipped_to_the_bytes_that_one_go_would_give():
 def test_the_same_text_is_gzipped_to_the_same_bytes(client):
     assert get(client, "/json", "gzip").data == get(client, "/json", "gzip").data
     assert LONG == json.loads(gzip.decompress(get(client, "/json", "gzip").data))["text"]
+
+
+@pytest.mark.parametrize(
+    ("name", "source", "sent"),
+    [
+        ("a.js", '// why\nif (a) { // so\n  b("http://c"); // too\n}', '\nif (a) {\nb("http://c");\n}'),
+        ("a.js", 'say("a, // b");', 'say("a, // b");'),
+        ("a.js", "say('a, // b');", "say('a, // b');"),
+        ("a.css", "/* it's so */\na :is(b, c) {\n  top: calc(1px + 2%);\n}\n", "a :is(b,c){top:calc(1px + 2%)}"),
+        ("a.css", 'a { content: "b, /* c */ }"; }', 'a{content:"b, /* c */ }"}'),
+    ],
+)
+def test_what_means_nothing_to_a_browser_is_not_sent(tmp_path, name, source, sent):
+    assert sent == assets.load(write(tmp_path, {name: source}))[name].body.decode()

@@ -483,6 +483,26 @@ def test_what_was_done_by_hand_is_no_change_and_stays(page, follow):
 # The state after a step
 
 
+@pytest.mark.parametrize("view", ["page", "present"])
+@pytest.mark.parametrize("receipts", [9, 50])
+def test_the_job_of_a_step_is_on_the_board_however_far_behind_it_stands(page, receipts, view):
+    board = page(f"/retries?receipts={receipts}&step=8&view={view}").one(id="board")
+
+    assert "job-8" == board.one(class_="touched")["data-job"]
+
+
+@pytest.mark.parametrize(
+    ("address", "queue"),
+    [
+        ("/job-queue", "Job"),
+        ("/job-queue?ops=none&queue=hardened", "Hardened"),
+        ("/idempotent-consumer/six-holes", "Job"),
+    ],
+)
+def test_an_empty_queue_is_shown_with_its_own_code_first(page, address, queue):
+    assert f"{queue}Queue.__init__" == page(address).one(id="h-code-1").one("code").text
+
+
 def test_the_boards_are_what_the_data_says(run, page, client):
     for number in run.looked_at:
         step = client.get(run.address("/run.json", state=number)).get_json()
@@ -496,7 +516,10 @@ def test_the_boards_are_what_the_data_says(run, page, client):
             for name, lane in lanes.items():
                 count = queue["counts"][name]
                 jobs = [job for job in queue["jobs"] if name == job["lane"]]
-                jobs = (jobs[::-1] if name in ("dead", "done") else jobs)[: moment.LANE_CARDS]
+                jobs = jobs[::-1] if name in ("dead", "done") else jobs
+                most = 1 if "many" in shown.one(id="board").classes else moment.LANE_CARDS
+                behind = [job for job in jobs[most:] if job["id"] == step["job"] not in [j["id"] for j in jobs[:most]]]
+                jobs = (jobs[: most - 1] + behind + jobs[most - 1 :])[:most]
                 cards = lane.all("li", class_="job")
                 assert [(job["id"], name, job["id"] == step["job"]) for job in jobs] == [
                     (card["data-job"], card["data-state"], "touched" in card.classes) for card in cards
@@ -542,7 +565,8 @@ def test_the_marked_line_is_the_line_that_did_it(run, page, told):
         ]
         text = (excerpts.LESSONS / file).read_text().splitlines()[int(line) - 1].strip()
 
-        assert run.section.program == listings[-1].one("h2").one("small").text
+        last = file if run.section.controls else run.section.program  # beside buttons there is room for one
+        assert last == listings[-1].one("h2").one("small").text
         assert [(file, int(line), text)] == marked
 
 
@@ -558,7 +582,8 @@ def test_the_lines_that_led_there_are_marked_too(run, page, told):
         }
 
         assert leading <= calls
-        assert bool(leading) == (len(listings) > 1 or step["calls"][-1] != step["calls"][0])
+        if not run.section.controls:
+            assert bool(leading) == (len(listings) > 1 or step["calls"][-1] != step["calls"][0])
 
 
 def test_the_narration_is_spoken_unless_the_run_plays(section, page):
@@ -689,7 +714,7 @@ def test_a_page_of_a_long_run_stays_small(page, client, follow):
     assert moment.MOST["page"]["lines"] == len(log.all("li"))
     assert 6 == len(shown.one(id="picture").all(class_="picture-row"))
     for lane in shown.all(class_="lane"):
-        assert min(int(lane["data-count"]), moment.LANE_CARDS) == len(lane.all("li"))
+        assert min(int(lane["data-count"]), 1) == len(lane.all("li"))
     assert len(client.get(address).data) < 400_000
     assert [("/retries/run.txt", "1"), ("/retries/run.txt", None)] == [
         (path, query.get("steps")) for path, query in map(follow, whole)

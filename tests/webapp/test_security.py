@@ -91,7 +91,11 @@ def test_nothing_on_a_page_is_inline_or_from_elsewhere(address, answer):
 
     assert [] == list(unsafe(shown))
     leads = ["/static/class-lead", "/static/class-projected"]
-    beside = {"present": ["/static/present", *leads], "staged": ["/static/stops"], "showcase": ["/static/showcase"]}
+    beside = {
+        "present": ["/static/present", *leads],
+        "staged": ["/static/stops", "/static/strip"],
+        "showcase": ["/static/showcase"],
+    }
     kinds = ("staged", "showcase")
     kind = (
         "present"

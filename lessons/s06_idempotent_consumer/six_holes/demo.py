@@ -117,7 +117,7 @@ def empty_queue(p: Params, clock: ManualClock, lab: Recorder) -> which_queue.Que
     options = QueueOptions(MAX_ATTEMPTS, LEASE_MS, doubling(1_000, 60_000))
     queue = lab.watch(which_queue.new(p.queue, clock, options, ALIKE))
     limits = f"max attempts {MAX_ATTEMPTS}, leases of {seconds(LEASE_MS)}s"
-    lab.stand_by(f"here is an empty queue, with {limits}")
+    lab.stand_by(f"here is an empty queue, with {limits}", made=queue)
     lab.also_print(f"{SESSIONS[p.session]}: {limits}")
     return queue
 

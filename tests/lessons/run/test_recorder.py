@@ -394,7 +394,7 @@ def test_whatever_happens_no_job_is_lost_and_no_earlier_step_changes(new_lab, qu
 
 ON_THE_LINE = {
     "print": ("print(", "log("),
-    "idle": ("empty_queue(", "return"),
+    "idle": ("def __init__(", "return"),
     "effect": ("effect(",),
     "refused": ("lab.refusal(", "lab.unreachable(", "raise IdConflict"),
     "sql": ("execute(", "executescript("),

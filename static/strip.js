@@ -1,0 +1,34 @@
+// The strip of a narrow window has room for a few rows of the picture, and shows them whole: those in which something has
+// just happened, then the outside world, the actors and the jobs, each the latest first. All others are still heard, and the
+// whole stage shows them.
+
+import "./app.js"; // which marks the rows first
+
+const FIRST = ["[data-touched]:not(.of-job)", "[data-touched]", ".of-party", ".of-actor", "*"];
+const rank = (row) => FIRST.findIndex((which) => row.matches(which));
+const height = (one) => one.getBoundingClientRect().height;
+
+function spare() {
+  const box = document.querySelector("#picture .picture-scroll");
+  if (!box) return;
+  const rows = [...box.querySelectorAll(".picture-row")];
+  for (const row of rows) row.classList.remove("unseen");
+  delete box.dataset.spared;
+  if (!document.querySelector("#whole:not(:checked)")?.offsetWidth) return;
+  let room = height(box) - height(box.querySelector(".axis-labels"));
+  rows.sort((one, other) => rank(one) - rank(other) || other.dataset.last - one.dataset.last);
+  const spared = [];
+  for (const row of rows) {
+    if (height(row) > room && row !== rows[0]) spared.push(row);
+    else room -= height(row);
+  }
+  for (const row of spared) row.classList.add("unseen");
+  if (room < 0) return; // a row that is too high scrolls
+  box.dataset.spared = spared.length ? `${spared.length} more ${spared[1] ? "rows" : "row"}` : "";
+}
+
+document.addEventListener("htmx:after:swap", spare);
+document.addEventListener("change", ({ target }) => target.id === "whole" && spare());
+addEventListener("resize", spare);
+matchMedia("print").addEventListener("change", spare);
+spare();
