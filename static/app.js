@@ -299,6 +299,7 @@ const typing = (target) => target.closest("input:not([type=range], [type=checkbo
 function means(control, key) {
   if (CLICKER.includes(key) && (presenting() || control.closest("#transport"))) return false;
   if (control.matches("select")) return !presenting();
+  if (control.matches("[type=checkbox]")) return key === "Space";
   return key.length > 1 && control.matches("input");
 }
 function runInView() {

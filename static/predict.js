@@ -105,16 +105,18 @@ document.addEventListener("htmx:after:swap", () => {
   const told = waiting && $(`[data-told="${waiting}"]`);
   if (!told) return;
   waiting = null;
+  read = scrollY;
   spoken.textContent = told.innerText;
   if ([document.body, $("#transport")].includes(document.activeElement)) $("#ask").focus({ preventScroll: true });
   $("#ask").scrollIntoView({ block: "nearest" });
 });
 
 // On a phone an answer lies over the text, until that is read on.
-let read = 0;
+let read = null;
 addEventListener("scroll", () => {
   const told = $("#ask:not(.read) .outcome");
   if (!told) return void (read = scrollY);
+  read ??= scrollY; // a page that is loaded again scrolls to where it was
   if (Math.abs(scrollY - read) > innerHeight / 3) $("#ask").classList.add("read");
 }, { passive: true });
 
