@@ -15,6 +15,7 @@ import pytest
 from axe_playwright_python.base import AXE_SCRIPT
 from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import Browser, Error, Page, ViewportSize, expect, sync_playwright
+from screens import CALM, Screen
 from telling import KNOWN
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -29,7 +30,7 @@ QUIET = [
     "--disable-component-update",
     "--disable-sync",
 ]
-WINDOW = ViewportSize(width=1280, height=720)
+LAPTOP = Screen()
 expect.set_options(timeout=PATIENCE_MS)
 
 
@@ -161,17 +162,17 @@ def tabs(browser: Browser) -> Tabs:
 
 
 @contextmanager
-def pages(tabs: Tabs, server: Server) -> Iterator[Callable[..., Page]]:
+def pages(tabs: Tabs, server: Server, screen: Screen = LAPTOP) -> Iterator[Callable[..., Page]]:
     opened: list[Page] = []
     tabs.expected, tabs.problems = (), []
 
     def open_page(
         path: str,
-        js: bool = True,
+        js: bool = screen.js,
         errors: tuple[str, ...] = (),
-        viewport: ViewportSize = WINDOW,
+        viewport: ViewportSize = screen.window,
         color_scheme: Literal["light", "dark"] = "light",
-        reduced_motion: Literal["reduce", "no-preference"] = "no-preference",
+        reduced_motion: Literal["reduce", "no-preference"] = "reduce" if screen.way == CALM else "no-preference",
         forced_colors: Literal["active", "none"] = "none",
         **context: object,
     ) -> Page:
@@ -192,10 +193,16 @@ def pages(tabs: Tabs, server: Server) -> Iterator[Callable[..., Page]]:
 
 
 @pytest.fixture
-def open_page(tabs: Tabs, server: Server) -> Iterator[Callable[..., Page]]:
+def screen() -> Screen:
+    """Unless the test is `on_each_screen`."""
+    return LAPTOP
+
+
+@pytest.fixture
+def open_page(tabs: Tabs, server: Server, screen: Screen) -> Iterator[Callable[..., Page]]:
     """open_page(path, js=True, errors=(), viewport=..., color_scheme=..., **context options) -> a page at that path;
     `errors` are texts to expect."""
-    with pages(tabs, server) as open_page:
+    with pages(tabs, server, screen) as open_page:
         yield open_page
 
 

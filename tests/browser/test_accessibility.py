@@ -2,6 +2,7 @@
 
 import pytest
 from playwright.sync_api import Page, expect
+from screens import on_each_screen
 
 from lessons import contents, exercises, quiz
 
@@ -245,6 +246,7 @@ CROSSED = """drawing => {
 }"""
 
 
+@on_each_screen()
 def test_a_queue_is_driven_by_keyboard_alone(open_page) -> None:
     page = open_page("/job-queue?ops=none&every=1")
     page.evaluate("document.querySelector('#narration').same = true")
@@ -274,8 +276,11 @@ def test_a_queue_is_driven_by_keyboard_alone(open_page) -> None:
     assert "/job-queue?ops=none&" in page.url
 
 
-def test_a_run_is_played_scrubbed_and_changed_by_keyboard_alone(open_page) -> None:
+@on_each_screen()
+def test_a_run_is_played_scrubbed_and_changed_by_keyboard_alone(open_page, screen) -> None:
     page = open_page("/retries?pace=2000&each=1")
+    screen.unfold(page)
+    page.locator("#main").focus()
     moment = page.locator("#transport")
     tab_to(page, "Play")
     page.keyboard.press("Enter")

@@ -2,7 +2,8 @@
 
 import pytest
 from places import COVERED
-from playwright.sync_api import Page, Route, expect
+from playwright.sync_api import Locator, Page, Route, expect
+from screens import NO_SCRIPT, SIZES, WAYS, on_each_screen
 from telling import KNOWN
 
 from lessons import contents
@@ -13,15 +14,10 @@ EMPTY = f"/{SLUG}?ops=none"
 EVERY = f"{EMPTY}&every=1"
 STALE = f"/{SLUG}?ops=enqueue+claim.A+advance.30000+claim.B+ack.A+fail.B"
 PHONE = {"viewport": {"width": 390, "height": 844}}
-SIZES = {"desktop": (1440, 900), "laptop": (1280, 720), "tablet": (768, 1024), "phone": (390, 844)}
 with_and_without_script = pytest.mark.parametrize("js", [True, False], ids=["script", "no script"])
 # What is pressed is the same at each size and only lies elsewhere: beside the text, or in a strip above it.
-each_way = pytest.mark.parametrize(
-    ("size", "js"),
-    [(SIZES["desktop"], True), (SIZES["phone"], True), (SIZES["phone"], False)],
-    ids=["desktop", "phone", "no script"],
-)
-beside_and_above = pytest.mark.parametrize("size", [SIZES["desktop"], SIZES["phone"]], ids=["desktop", "phone"])
+each_way = on_each_screen(*WAYS, always="desktop phone phone-no-script")
+beside_and_above = on_each_screen(always="desktop phone")
 FIRST_GOALS = [
     ("enqueue-receipt", [("enqueue-receipt", "The checkout enqueues job-1")]),
     ("claim-a", [("claim-a", "Worker A claims job-1"), ("ack-a", "Worker A acks job-1")]),
@@ -60,8 +56,8 @@ PRESSES = [
 ]
 
 
-def press(page: Page, id: str, sentence: str) -> None:
-    page.locator(f"#d-{id}").click()
+def press(page: Page, id: str, sentence: str, by=Locator.click) -> None:
+    by(page.locator(f"#d-{id}"))
     expect(page.locator(".sentence")).to_contain_text(sentence)
 
 
@@ -110,17 +106,17 @@ def test_it_opens_with_an_empty_queue_and_the_first_goal_above_the_board_and_all
 
 
 @each_way
-def test_each_of_the_first_goals_brings_the_buttons_that_it_needs(open_page, size, js) -> None:
-    page = open_page(f"/{SLUG}", js=js, **window(size))
+def test_each_of_the_first_goals_brings_the_buttons_that_it_needs(open_page, screen) -> None:
+    page = open_page(f"/{SLUG}")
     for number, (first, presses) in enumerate(FIRST_GOALS, start=1):
-        if not js and number > 2:  # nothing is kept, so each session stands for itself
+        if not screen.js and number > 2:  # nothing is kept, so each session stands for itself
             page.goto(f"/{SLUG}?ops=none&goal={['tried-again', 'back-after-a-crash'][number - 3]}")
         goal(page, number)
         expect(page.locator(f"#d-{first}")).to_be_visible()
         needed = {f"#d-{id}" for id, _ in presses} - {"#d-again"}
         assert page.locator(", ".join(needed)).evaluate_all(COVERED) == []
-        for id, sentence in presses[0 if js or number < 3 else 1 :]:
-            press(page, id, sentence)
+        for id, sentence in presses[0 if screen.js or number < 3 else 1 :]:
+            press(page, id, sentence, screen.press)
     goal(page, 5)
 
 
@@ -138,13 +134,13 @@ def test_a_button_is_there_once_its_goal_is_and_stays(open_page) -> None:
 
 
 @each_way
-def test_a_hint_says_what_to_press_and_stays_beside_the_play(open_page, size, js) -> None:
-    page = open_page(f"/{SLUG}?ops=enqueue", js=js, **window(size))
-    page.locator(".goal-hint > summary").click()
+def test_a_hint_says_what_to_press_and_stays_beside_the_play(open_page, screen) -> None:
+    page = open_page(f"/{SLUG}?ops=enqueue")
+    screen.press(page.locator(".goal-hint > summary"))
 
     expect(page.locator(".goal-hint p")).to_contain_text("Press “Claim” of worker A, then “Ack”")
     assert page.locator(".goal-hint p, .sentence, .lane, #d-claim-a").evaluate_all(COVERED) == []
-    if js:
+    if screen.js:
         press(page, "claim-a", "Worker A claims job-1")
         expect(page.locator(".goal-hint p")).to_be_visible()
         press(page, "ack-a", "Worker A acks job-1")
@@ -152,14 +148,14 @@ def test_a_hint_says_what_to_press_and_stays_beside_the_play(open_page, size, js
 
 
 @each_way
-def test_one_switch_shows_all_buttons(open_page, size, js) -> None:
-    page = open_page(f"/{SLUG}", js=js, **window(size))
-    page.get_by_role("link", name="All buttons").click()
+def test_one_switch_shows_all_buttons(open_page, screen) -> None:
+    page = open_page(f"/{SLUG}")
+    screen.press(page.get_by_role("link", name="All buttons"))
     expect(page.locator("#d-renew-b")).to_be_visible()
     expect(page.locator("#f-producer")).to_be_visible()
     press(page, "enqueue-invoice", "render-invoice")
     expect(page.locator("#d-renew-b")).to_be_visible()
-    page.get_by_role("link", name="Fewer buttons").click()
+    screen.press(page.get_by_role("link", name="Fewer buttons"))
 
     expect(page.locator("#d-renew-b")).to_have_count(0)
     expect(page.locator("#d-enqueue-invoice")).to_be_visible()  # what was pressed stays
@@ -259,8 +255,8 @@ def test_a_run_of_the_text_is_not_the_readers_however_it_is_looked_at(open_page,
 
 
 @beside_and_above
-def test_a_goal_is_chosen_from_the_list_and_again_by_its_next_one(open_page, size) -> None:
-    page = open_page(f"/{SLUG}", **window(size))
+def test_a_goal_is_chosen_from_the_list_and_again_by_its_next_one(open_page) -> None:
+    page = open_page(f"/{SLUG}")
     choose(page, "dead-in-three")
     goal(page, 5)
     expect(page.locator("#goal")).to_be_focused()
@@ -274,12 +270,13 @@ def test_a_goal_is_chosen_from_the_list_and_again_by_its_next_one(open_page, siz
     )
 
 
-@with_and_without_script
-def test_old_links_to_goals_and_holes_lead_to_what_there_is_now(open_page, js) -> None:
-    page = open_page(f"/{SLUG}#goals", js=js)
+@on_each_screen(NO_SCRIPT, always="laptop laptop-no-script")
+def test_old_links_to_goals_and_holes_lead_to_what_there_is_now(open_page) -> None:
+    page = open_page(f"/{SLUG}#goals")
     expect(page.locator("#goals")).to_be_in_viewport()
-    page = open_page(f"/{SLUG}#six-holes", js=js)
+    page = open_page(f"/{SLUG}#six-holes")
     expect(page.locator("#six-holes")).to_be_in_viewport()
+    assert [] == page.locator("#six-holes").evaluate_all(COVERED)
     page.get_by_role("link", name="the six holes").click()
 
     expect(page.locator("h1")).to_have_text("Six holes")
@@ -287,8 +284,8 @@ def test_old_links_to_goals_and_holes_lead_to_what_there_is_now(open_page, js) -
 
 
 @beside_and_above
-def test_by_keyboard_alone_two_goals_are_reached_and_said(open_page, size) -> None:
-    page = open_page(f"/{SLUG}", **window(size))
+def test_by_keyboard_alone_two_goals_are_reached_and_said(open_page) -> None:
+    page = open_page(f"/{SLUG}")
 
     def reach(selector: str) -> None:
         for _ in range(80):
@@ -317,8 +314,8 @@ def test_by_keyboard_alone_two_goals_are_reached_and_said(open_page, size) -> No
 
 
 @beside_and_above
-def test_the_list_of_goals_opens_over_the_stage_moves_nothing_and_closes_by_a_press_elsewhere(open_page, size) -> None:
-    page = open_page(f"/{SLUG}?ops=enqueue", **window(size))
+def test_the_list_of_goals_opens_over_the_stage_moves_nothing_and_closes_by_a_press_elsewhere(open_page) -> None:
+    page = open_page(f"/{SLUG}?ops=enqueue")
     before = page.locator(".lane, .drive-buttons .button").evaluate_all(TOPS)
     page.locator("#d-goals > summary").click()
     expect(page.locator("#goals")).to_be_visible()
@@ -328,9 +325,9 @@ def test_the_list_of_goals_opens_over_the_stage_moves_nothing_and_closes_by_a_pr
     expect(page.locator("#goals")).to_be_hidden()
 
 
-@pytest.mark.parametrize("size", SIZES.values(), ids=SIZES)
-def test_nothing_shifts_while_a_goal_lasts(open_page, size) -> None:
-    page = open_page(f"/{SLUG}?ops=enqueue+claim.A&goal=late-ack-loses-a-job", **window(size))
+@on_each_screen(always="desktop laptop tablet phone")
+def test_nothing_shifts_while_a_goal_lasts(open_page) -> None:
+    page = open_page(f"/{SLUG}?ops=enqueue+claim.A&goal=late-ack-loses-a-job")
     places = []
     for id, sentence in [("second", "The clock"), *PRESSES[2:4], ("ack-a", "although worker B holds it now")]:
         press(page, id, sentence)
@@ -355,19 +352,31 @@ def test_a_note_on_a_phone_takes_no_tap(open_page) -> None:
     expect(page.locator(".sentence")).to_contain_text("Worker B acks")
 
 
+@on_each_screen(*WAYS, always="tablet-keyboard")
+def test_a_job_is_delivered_twice_though_nobody_crashes_with_goal_and_board_in_view(open_page, screen) -> None:
+    page = open_page(f"{EMPTY}&goal=delivered-twice")
+    for id, sentence in PRESSES[:4]:
+        press(page, id, sentence, screen.press)
+        for part in ("#h-goal", "#board"):
+            expect(page.locator(part)).to_be_in_viewport(ratio=0.99)
+
+    expect(page.locator(".goal:has(#d-goal-delivered-twice) .verdict")).to_have_text("reached")
+
+
 # Buttons
 
 
 @each_way
-def test_a_job_is_lost_by_hand_and_undone(open_page, size, js) -> None:
-    page = open_page(EVERY, js=js, **window(size))
+def test_a_job_is_lost_by_hand_and_undone(open_page, screen) -> None:
+    page = open_page(EVERY)
     for id, sentence in PRESSES:
-        press(page, id, sentence)
+        press(page, id, sentence, screen.press)
 
     expect(page.locator("#d-goals > summary")).to_contain_text("4 reached")
     assert page.url.endswith(f"{STALE}&every=1")
     press(page, "undo", "although worker B holds it now")
-    expect(page.locator("#d-goals > summary")).to_contain_text("4 reached" if js else "3 reached")  # none is kept
+    reached = 4 if screen.js else 3  # without a script none is kept
+    expect(page.locator("#d-goals > summary")).to_contain_text(f"{reached} reached")
     press(page, "again", "an empty queue")
     assert page.url.startswith(page.url.partition("?")[0] + "?ops=none")
 

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 from editing import PASTE, write
 from playwright.sync_api import Page, Route, expect
+from screens import CALM, KEYBOARD, on_each_screen
 
 from lessons import contents, exercises
 
@@ -32,6 +33,8 @@ DONE = """async (job) => {
   const result = await run(job.source ?? "", { ...job, timeout: 60_000, onOutput: (text) => (output += text) });
   return { ...result, output };
 }"""
+# On the page, which scrolls to an editor that gets the focus.
+PLACE = "one => (({ x, y, width, height }) => [x, y + scrollY, width, height])(one.getBoundingClientRect())"
 VIOLATED = """globalThis.violated = [];
 addEventListener("securitypolicyviolation", ({ violatedDirective }) => violated.push(violatedDirective), true);"""
 
@@ -68,6 +71,7 @@ def ready(open_shared_page) -> Page:
     return page
 
 
+@on_each_screen()
 def test_python_comes_when_somebody_begins_to_write_and_not_before(open_page) -> None:
     page = open_page("/practice")
     asked: list[str] = []
@@ -78,13 +82,13 @@ def test_python_comes_when_somebody_begins_to_write_and_not_before(open_page) ->
     assert any("/editor/editor." in url for url in asked)
     assert [] == [url for url in asked if "pyodide" in url or "worker" in url]
     button, status = page.locator("[data-run]"), page.locator("[data-status]")
-    places = button.bounding_box(), status.bounding_box()
+    places = button.evaluate(PLACE), status.evaluate(PLACE)
     page.locator(".code-editor .cm-content").focus()
     expect(status).to_contain_text("Python is loading, about 6 MB.")
-    assert places == (button.bounding_box(), status.bounding_box())
+    assert places == (button.evaluate(PLACE), status.evaluate(PLACE))
     expect(status).to_have_text("Python is ready.", timeout=SLOW_MS)
     assert any("pyodide.asm.wasm" in url for url in asked)
-    assert places == (button.bounding_box(), status.bounding_box())
+    assert places == (button.evaluate(PLACE), status.evaluate(PLACE))
 
 
 @pytest.mark.parametrize("path", ["/", "/practice", "/retries"])
@@ -299,7 +303,8 @@ def test_work_is_kept_over_a_reload_and_a_reset_asks_and_can_be_undone(open_page
     expect(page.locator("[data-reset]")).to_be_focused()
 
 
-def test_two_tabs_do_not_overwrite_each_other_silently(open_page) -> None:
+@on_each_screen(KEYBOARD)
+def test_two_tabs_do_not_overwrite_each_other_silently(open_page, screen) -> None:
     page = open_page(EXERCISE)
     other = page.context.new_page()
     other.goto(EXERCISE)
@@ -309,12 +314,12 @@ def test_two_tabs_do_not_overwrite_each_other_silently(open_page) -> None:
     expect(said).to_be_visible()
     expect(page.locator("textarea")).to_have_value("print('mine')")
 
-    page.get_by_role("button", name="Use its text").click()
+    screen.press(page.get_by_role("button", name="Use its text"))
     expect(page.locator("textarea")).to_have_value("print('theirs')")
     expect(said).to_be_hidden()
-    page.get_by_role("button", name="Undo", exact=True).click()
+    screen.press(page.get_by_role("button", name="Undo", exact=True))
     expect(page.locator("textarea")).to_have_value("print('mine')")
-    other.get_by_role("button", name="Keep this one").click()
+    screen.press(other.get_by_role("button", name="Keep this one"))
     expect(other.locator("textarea")).to_have_value("print('theirs')")
     expect(said).to_be_visible()
 
@@ -537,6 +542,40 @@ def test_a_changed_program_is_compared_line_by_line_and_its_run_is_on_the_stage(
         expect(page.locator("#now .sentence")).to_be_in_viewport(ratio=1)
         expect(page.locator("#picture svg").first).to_be_in_viewport()
         assert size["width"] == page.evaluate("document.documentElement.scrollWidth")
+
+
+@on_each_screen(KEYBOARD, CALM, always="phone")
+def test_an_edited_run_has_the_same_panels_is_stepped_and_has_an_address(open_page, screen) -> None:
+    page = open_page("/retries/edit")
+    expect(page.locator(".code-editor")).to_be_visible()
+    page.locator("[data-file]").select_option("reference/backoff.py")
+    write(page, page.locator("textarea").input_value().replace("base_ms * 2 **", "base_ms * 3 **"))
+    expect(page.locator(".bench")).to_have_attribute("data-python", "ready", timeout=SLOW_MS)  # by the focus alone
+    screen.press(page.locator("[data-run]"))
+    expect(page.locator(".bench")).to_have_attribute("data-ended", "ok", timeout=SLOW_MS)
+    screen.press(page.locator("#first-difference"))
+    expect(page.locator("#compared mark")).to_be_in_viewport()
+    expect(page.locator(".sentence")).to_contain_text("due again at t=4s")
+    screen.press(page.locator("#t-next"))
+    expect(page.locator(".sentence")).to_contain_text("nothing is due before t=4s")
+    page.wait_for_function("() => location.hash === transport.dataset.address")
+
+    page.reload()
+    expect(page.locator(".sentence")).to_contain_text("nothing is due before t=4s", timeout=SLOW_MS)
+    screen.unfold(page)
+    for part in ("#board .job", "#picture .kind-retry", ".line.acts", "#log li", "#effects"):
+        expect(page.locator(part).first).to_be_visible()
+
+
+@on_each_screen(always="tablet")
+def test_without_a_script_the_original_is_stepped_beside_its_code(open_page) -> None:
+    page = open_page("/retries/edit", js=False)
+    page.locator("#t-next").click()
+
+    expect(page).to_have_url(re.compile(r"/retries/edit\?step=2"))
+    expect(page.locator(".sentence")).to_be_in_viewport()
+    expect(page.get_by_text("Running this needs JavaScript.")).to_be_visible()
+    expect(page.locator("textarea")).to_have_value(re.compile(r"def run\("))
 
 
 def test_an_error_in_another_file_brings_that_file_up(open_page) -> None:

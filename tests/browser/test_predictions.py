@@ -1,8 +1,9 @@
 """A run that asks before it tells, as a person meets it: by keyboard, by touch, with JavaScript and without."""
 
 import pytest
-from places import COVERED
+from places import BEGINS_IN_VIEW, COVERED
 from playwright.sync_api import Locator, Page, expect
+from screens import CALM, KEYBOARD, NO_SCRIPT, SIZES, on_each_screen
 
 from lessons import contents
 
@@ -24,6 +25,7 @@ def is_folded(page: Page, folded: bool, name: str = WHEN.name) -> None:
     expect(gate(page, name)).to_have_class("gate folded" if folded else "gate")
 
 
+@on_each_screen(CALM)
 def test_asked_and_answered_by_keyboard_alone(open_page) -> None:
     page = open_page(ASKING)
     is_folded(page, True)
@@ -49,6 +51,7 @@ def test_asked_and_answered_by_keyboard_alone(open_page) -> None:
     expect(page.locator(".outcome")).to_have_count(0)
 
 
+@on_each_screen()
 def test_the_run_plays_on_from_the_question_to_its_answer_and_no_further(open_page) -> None:
     page = open_page(f"{ASKING}&each=1")
     page.evaluate("""() => {
@@ -99,7 +102,7 @@ def test_each_question_is_seen_whole_below_its_step_on_each_screen(open_page) ->
     for section in contents.sections():
         for one in section.predictions:
             page.goto(f"/{section.slug}/predictions/{one.name}")
-            for size in ((1440, 900), (1280, 720), (768, 1024), (390, 844)):
+            for size in SIZES.values():
                 page.set_viewport_size({"width": size[0], "height": size[1]})
                 parts = page.locator("#now .sentence, form.predict :is(legend, #ask-question, .option, button)")
                 assert parts.count() > 4
@@ -121,7 +124,7 @@ def test_a_question_after_an_answer_begins_anew_and_whole_and_after_the_last_one
     expect(page.locator(".outcome.right")).to_be_visible()
     form = page.locator(f"#predict-{second.name}")
     expect(form.locator(":checked")).to_have_count(0)
-    for width, height in ((1440, 900), (1280, 720), (768, 1024), (390, 844)):
+    for width, height in SIZES.values():
         page.set_viewport_size({"width": width, "height": height})
         assert form.locator("legend, p, .option, button").evaluate_all(COVERED) == []
     page.locator("#stop-rejoin").click()  # what stood behind the question is no stop any more
@@ -135,6 +138,7 @@ def test_a_question_after_an_answer_begins_anew_and_whole_and_after_the_last_one
     expect(page.locator("#now .sentence")).to_contain_text("Worker B acks")
 
 
+@on_each_screen()
 def test_a_play_waits_at_the_question_and_says_so(open_page) -> None:
     page = open_page("/redelivery?pace=100")
     page.locator("#t-play").click()
@@ -154,6 +158,7 @@ def test_a_play_waits_at_the_question_and_says_so(open_page) -> None:
     expect(page.locator("form.predict")).to_have_count(0)
 
 
+@on_each_screen(CALM)
 def test_who_steps_comes_to_the_question_and_skips_it_only_by_a_second_step(open_page) -> None:
     page = open_page("/redelivery?step=2&pace=40")
     page.evaluate("for (let press = 0; press < 20; press++) document.querySelector('#t-next').click()")
@@ -196,6 +201,7 @@ def test_whoever_goes_elsewhere_as_a_play_ends_at_a_question_comes_there(open_pa
     expect(page.locator("#t-play")).to_have_text("Replay")
 
 
+@on_each_screen()
 def test_without_javascript_too(open_page) -> None:
     page = open_page("/redelivery", js=False)
     gate(page).get_by_role("link", name="Predict first").click()
@@ -211,15 +217,17 @@ def test_without_javascript_too(open_page) -> None:
     at_step(page, WHEN.shown_at)
     is_folded(page, False, HOW_MANY.name)
     expect(gate(page, HOW_MANY.name)).to_be_in_viewport()
+    assert gate(page, HOW_MANY.name).evaluate(BEGINS_IN_VIEW)
     page.get_by_role("link", name="Show everything").click()
     expect(page.locator(".gate.folded")).to_have_count(0)
     page.get_by_role("link", name="Step", exact=True).click()
     expect(page.locator(".gate.folded")).to_have_count(0)
 
 
-def test_a_skip_in_the_text_unfolds_it_in_place(open_page) -> None:
+@on_each_screen(KEYBOARD)
+def test_a_skip_in_the_text_unfolds_it_in_place(open_page, screen) -> None:
     page = open_page("/redelivery?step=3")
-    gate(page).get_by_role("button", name="Skip and read on").click()
+    screen.press(gate(page).get_by_role("button", name="Skip and read on"))
 
     is_folded(page, False)
     is_folded(page, True, HOW_MANY.name)
@@ -229,24 +237,25 @@ def test_a_skip_in_the_text_unfolds_it_in_place(open_page) -> None:
     is_folded(page, False)
 
 
-@pytest.mark.parametrize("js", [True, False])
-def test_a_question_is_skipped_whatever_was_typed_or_chosen(open_page, js) -> None:
+@on_each_screen(NO_SCRIPT, KEYBOARD, always="laptop laptop-no-script")
+def test_a_question_is_skipped_whatever_was_typed_or_chosen(open_page, screen) -> None:
     number = next(one for one in contents.section("retries").predictions if one.kind == "number")
-    page = open_page(f"/retries?step={number.asked_at}", js=js)
+    page = open_page(f"/retries?pace=100&step={number.asked_at}")
     page.get_by_label("Your answer").fill("12")
-    page.get_by_role("button", name="Skip", exact=True).click()
+    screen.press(page.get_by_role("button", name="Skip", exact=True))
     expect(page.locator(".outcome.skipped")).to_contain_text(number.right.text)
     page.goto(ASKING)
-    page.get_by_label(WRONG.text).check()
-    page.get_by_role("button", name="Skip", exact=True).click()
+    screen.press(page.get_by_label(WRONG.text))
+    screen.press(page.get_by_role("button", name="Skip", exact=True))
 
     expect(page.locator(".outcome.skipped")).to_contain_text(WHEN.right.text)
 
 
-def test_predict_first_brings_the_question_of_another_run_in_place(open_page) -> None:
+@on_each_screen(KEYBOARD)
+def test_predict_first_brings_the_question_of_another_run_in_place(open_page, screen) -> None:
     page = open_page("/redelivery?step=3")
     page.evaluate("window.same = true")
-    gate(page, SLOW.name).get_by_role("link").click()
+    screen.press(gate(page, SLOW.name).get_by_role("link"))
 
     expect(page.locator("form.predict")).to_contain_text(SLOW.title)
     expect(page.locator("#ask")).to_be_focused()
@@ -257,6 +266,7 @@ def test_predict_first_brings_the_question_of_another_run_in_place(open_page) ->
     at_step(page, 3)
 
 
+@on_each_screen()
 def test_a_second_tab_and_a_reload_know_the_answer(open_page) -> None:
     page = open_page(ASKING)
     other = page.context.new_page()
@@ -276,6 +286,7 @@ def test_a_second_tab_and_a_reload_know_the_answer(open_page) -> None:
     expect(other.locator("#ask")).to_contain_text(f"You said {WHEN.right.text} here.")
 
 
+@on_each_screen()
 def test_reduced_motion_goes_to_the_answer_at_once(open_page) -> None:
     page = open_page(ASKING, reduced_motion="reduce")
     streams: list[str] = []
@@ -288,14 +299,15 @@ def test_reduced_motion_goes_to_the_answer_at_once(open_page) -> None:
     assert streams == []
 
 
-def test_who_wants_everything_shown_has_it_on_each_page(open_page) -> None:
+@on_each_screen(KEYBOARD)
+def test_who_wants_everything_shown_has_it_on_each_page(open_page, screen) -> None:
     page = open_page("/redelivery?step=3")
-    page.get_by_role("link", name="Show everything").click()
+    screen.press(page.get_by_role("link", name="Show everything"))
     expect(page.locator(".gate.folded")).to_have_count(0)
     assert page.url.endswith("open=1")
     page.goto("/retries")
     expect(page.locator(".gate.folded")).to_have_count(0)
-    page.get_by_role("link", name="Ask me first again").click()
+    screen.press(page.get_by_role("link", name="Ask me first again"))
     expect(page.locator(".gate.folded")).not_to_have_count(0)
     page.goto("/redelivery")
 

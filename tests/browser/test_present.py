@@ -4,6 +4,7 @@ import re
 
 import pytest
 from playwright.sync_api import Page, expect
+from screens import CALM, KEYBOARD, NO_SCRIPT, WAYS, on_each_screen
 
 from lessons import quiz
 
@@ -59,10 +60,11 @@ def test_a_large_run_is_shown_in_whole_things_for_the_last_row(open_page, run) -
         expect(panel.locator("[data-columns]")).to_have_text(f"columns not shown: {left_out}")
 
 
-def test_the_browsers_own_zoom_enlarges(open_page) -> None:
+@on_each_screen()
+def test_the_browsers_own_zoom_enlarges(open_page, screen) -> None:
     letters = []
     for zoom in (1, 1.1, 1.25):
-        window = {"width": round(1280 / zoom), "height": round(720 / zoom)}
+        window = {side: round(length / zoom) for side, length in screen.window.items()}
         page = open_page("/redelivery?step=13&view=present", viewport=window, device_scale_factor=zoom)
         size = "parseFloat(getComputedStyle(document.querySelector('#now .sentence')).fontSize)"
         letters.append(page.evaluate(size) * zoom)
@@ -70,26 +72,28 @@ def test_the_browsers_own_zoom_enlarges(open_page) -> None:
     assert letters[0] * 1.02 < letters[1] < letters[2] / 1.02
 
 
-def test_the_buttons_come_with_the_mouse_and_go_when_it_rests(open_page) -> None:
+@on_each_screen(CALM)
+def test_the_buttons_come_with_the_mouse_and_go_when_it_rests(open_page, screen) -> None:
     page = open_page("/retries?step=3&view=present")
-    assert 720 == page.evaluate("document.documentElement.scrollHeight"), "the window scrolls"
+    assert screen.window["height"] == page.evaluate("document.documentElement.scrollHeight"), "the window scrolls"
     buttons = page.locator("#transport")
     expect(buttons).to_have_css("opacity", "0")
-    page.mouse.move(600, 300)
+    page.mouse.move(300, 300)
     expect(buttons).to_have_css("opacity", "1")
     page.locator("#t-next").click()
     at_step(page, 5)
-    page.mouse.move(600, 300)
+    page.mouse.move(300, 300)
     expect(buttons).to_have_css("opacity", "0")
     for is_full in ("true", "false"):
         page.locator("#t-full").click()
         page.wait_for_function(f"() => !!document.fullscreenElement === {is_full}")
 
 
-def test_each_key_does_what_it_says_whatever_has_the_focus(open_page) -> None:
+@on_each_screen(CALM)
+def test_each_key_does_what_it_says_whatever_has_the_focus(open_page, screen) -> None:
     page = open_page("/retries?view=present&step=3", errors=("404",))  # a step that there is not may be asked for
     press, root, curtain = page.keyboard.press, page.locator("html"), page.locator("#curtain")
-    page.locator("#pace").focus()
+    page.locator("#t-each" if screen.narrow else "#pace").focus()  # there the speed has no room
     for key, step in (("ArrowRight", 5), ("PageDown", 7), ("ArrowLeft", 5), ("PageUp", 3)):
         press(key)
         at_step(page, step)
@@ -138,6 +142,7 @@ def test_each_key_does_what_it_says_whatever_has_the_focus(open_page) -> None:
     expect(page).to_have_url(re.compile("future=1"))
 
 
+@on_each_screen()
 def test_after_the_end_a_second_press_leads_to_the_next_chapter_within_the_view(open_page) -> None:
     page = open_page("/retries?view=present&step=last")
     page.evaluate("window.same = true")
@@ -158,6 +163,7 @@ def test_after_the_end_a_second_press_leads_to_the_next_chapter_within_the_view(
     expect(page.locator("body")).not_to_have_class("present")
 
 
+@on_each_screen()
 def test_a_page_without_a_run_is_stepped_through_with_the_same_keys(open_page) -> None:
     page = open_page("/testing?view=present&part=promises")
     expect(page.locator(".answer")).to_have_count(0)
@@ -180,7 +186,14 @@ def fetched(page: Page, press: str) -> None:
     page.evaluate("new Promise((done) => requestAnimationFrame(() => setTimeout(done)))")
 
 
+def contents(page: Page) -> list[str]:
+    """Of a listing all lines: it scrolls only when it must, so which are in sight depends on the way there."""
+    seen = page.locator("#moment > :not(.panels), #moment .pane > :not(#listings), #moment .line.acts")
+    return seen.filter(visible=True).all_inner_texts() + page.locator("#listings .panel").all_text_contents()
+
+
 # Another look at the run, or another run, and where one steps to from there
+@on_each_screen()
 @pytest.mark.parametrize(
     ("run", "press", "steps"),
     [
@@ -196,18 +209,18 @@ def test_a_run_that_is_shown_goes_on_and_back_while_the_server_is_away(open_page
     if press:
         fetched(page, press)
     begin = int(page.locator("#transport").get_attribute("data-step") or 0)
-    shown = {begin: page.inner_text("#moment")}
+    shown = {begin: contents(page)}
     page.context.set_offline(True)
     for step in steps:
         page.keyboard.press("PageDown")
         at_step(page, step)
-        shown[step] = page.inner_text("#moment")
+        shown[step] = contents(page)
     for step in [*reversed([begin, *steps[:-1]]), *steps]:
         page.keyboard.press(
             "PageUp" if step < int(page.locator("#transport").get_attribute("data-step") or 0) else "PageDown"
         )
         at_step(page, step)
-        assert shown[step] == page.inner_text("#moment")
+        assert shown[step] == contents(page)
     page.keyboard.press("End")
     expect(page.locator("#t-next")).to_have_attribute("aria-disabled", "true")
     page.mouse.move(300, 300)
@@ -218,6 +231,7 @@ def test_a_run_that_is_shown_goes_on_and_back_while_the_server_is_away(open_page
     expect(page.locator("#unreached")).to_have_text("")
 
 
+@on_each_screen()
 def test_so_does_a_page_in_parts(open_page) -> None:
     page = open_page("/testing?view=present&part=promises", errors=("ERR_", "Failed to fetch"))
     page.wait_for_load_state("networkidle")
@@ -238,6 +252,7 @@ def test_so_does_a_page_in_parts(open_page) -> None:
 SAID = "one => [getComputedStyle(one, '::after').content, getComputedStyle(one).opacity]"
 
 
+@on_each_screen(NO_SCRIPT)
 def test_paper_says_what_it_shows(open_page) -> None:
     page = open_page("/retries?view=present&step=14")
     page.emulate_media(media="print")
@@ -316,3 +331,80 @@ def test_the_heading_of_a_quiz_question_does_not_answer_it(open_page) -> None:
 
     expect(page.get_by_role("heading", name="A question")).to_be_visible()
     expect(page.get_by_role("heading", name="Crash uses up an attempt")).to_have_count(0)
+
+
+@on_each_screen(*WAYS, always="desktop")
+def test_nothing_tells_how_the_run_goes_on_until_the_whole_run_is_asked_for(open_page, screen) -> None:
+    page = open_page("/redelivery?view=present")
+    screen.press(page.locator("#t-next"))
+    at_step(page, 2)
+    later = page.locator("#picture :is([data-row='worker B'], [data-row=Ada], .kind-crash, .kind-again, .bar.done)")
+
+    expect(later).to_have_count(0)  # nor in the legend
+    expect(page.locator("#lab")).not_to_contain_text(re.compile("of 15|15 steps"))
+    expect(page.locator("#effects").get_by_text("Nothing has happened yet.")).to_be_visible()
+    screen.press(page.get_by_role("link", name="Show the whole run"))
+    expect(page.locator(".mark.kind-again")).to_be_visible()
+    at_step(page, 2)
+
+
+@on_each_screen(NO_SCRIPT, always="tablet")
+def test_the_axis_grows_with_the_run(open_page) -> None:
+    page, ends = open_page("/healthz"), []
+    for step in (12, 17, "last"):
+        page.goto(f"/retries?view=present&step={step}")
+        ends.append(page.locator(".axis-labels text").last.text_content())
+
+    assert ["1s", "5s", "10s"] == ends
+
+
+@on_each_screen(NO_SCRIPT, always="desktop")
+def test_title_and_clock_share_a_line_and_all_effects_are_shown_in_large_type(open_page, screen) -> None:
+    page = open_page("/fan-out?view=present&step=last")
+    expect(page.locator(".where")).to_contain_text("8 of 13")
+    clock, title = (page.locator(f".clock {part}").bounding_box() for part in (".time", ".where"))
+    assert clock["y"] < title["y"] + title["height"] / 2 < clock["y"] + clock["height"]
+
+    effects = page.locator("#effects li:visible")
+    expect(effects).to_have_count(3)
+    if screen.name == "phone":  # one panel is below the other
+        effects.last.scroll_into_view_if_needed()
+    for effect in effects.all():
+        expect(effect).to_be_in_viewport(ratio=0.95)
+    # An upright window is no projector's: there the width is the limit.
+    least = min(0.0219 * screen.window["height"], 0.0199 * screen.window["width"])
+    smallest = "(all, part) => Math.min(...all.map((one) => parseFloat(getComputedStyle(one, part).fontSize)))"
+    assert least <= page.locator(".sentence, .job, .line, #log li, #effects li").evaluate_all(smallest)
+    assert least * 1.8 / 2.2 <= page.locator(".line").evaluate_all(smallest, "::before")
+    assert least * 1.8 / 2.2 <= page.locator(".code h2 small").evaluate_all(smallest)
+
+
+@on_each_screen(NO_SCRIPT, KEYBOARD, always="phone-no-script")
+def test_each_kind_of_page_fills_the_window_and_is_stepped_through(open_page, screen) -> None:
+    page = open_page("/healthz")
+    for path in (
+        "/redelivery/short-lease?",
+        "/redelivery?part=title&",
+        "/testing?part=promises&",
+        "/quiz?part=oldest-job.7&",
+        "/practice/full-jitter?",
+        "/recap?",
+    ):
+        page.goto(f"{path}view=present")
+        size = page.locator("html").evaluate("one => ({ width: one.scrollWidth, height: one.scrollHeight })")
+        assert screen.window == size, path
+        expect(page.locator(".answer, .is-right")).to_have_count(0)
+        shown = page.locator(".part, #narration")
+        before = shown.text_content()
+        screen.press(page.locator("#t-next"))
+        expect(shown).not_to_have_text(before)
+
+
+@on_each_screen(always="tablet")
+def test_the_letters_have_five_sizes(open_page) -> None:
+    page, sizes = open_page("/redelivery?view=present"), []
+    for key in "---+++++":
+        page.keyboard.press(key)
+        sizes.append(page.locator(".sentence").evaluate("one => parseFloat(getComputedStyle(one).fontSize)"))
+
+    assert sizes[1] == sizes[2] < sizes[3] < sizes[4] < sizes[5] < sizes[6] == sizes[7]

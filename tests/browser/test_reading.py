@@ -3,6 +3,7 @@
 import re
 
 from playwright.sync_api import expect
+from screens import on_each_screen
 
 
 def test_the_run_of_the_start_page_plays_where_it_stands(open_page) -> None:
@@ -125,6 +126,7 @@ def test_a_term_explains_itself_in_place(open_page) -> None:
     expect(page.locator("#lease")).to_be_in_viewport()
 
 
+@on_each_screen()
 def test_a_click_in_a_stops_text_brings_the_stage_there(open_page) -> None:
     page = open_page("/outbox", reduced_motion="reduce")
     stop = page.locator(".stop").nth(1)
@@ -151,3 +153,11 @@ def test_the_whole_run_and_the_whole_text_are_a_press_away_on_each_screen(open_p
         chart = page.locator("#picture svg.chart").first
         chart.scroll_into_view_if_needed()
         expect(chart).to_be_in_viewport()
+
+
+@on_each_screen(always="phone")
+def test_without_javascript_a_term_is_a_link_to_the_glossary(open_page) -> None:
+    page = open_page("/redelivery", js=False)
+    page.locator(".prose a[href='/glossary#lease']").first.click()
+
+    expect(page.locator("#lease")).to_be_in_viewport()

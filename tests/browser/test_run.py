@@ -6,6 +6,7 @@ import signal
 
 import pytest
 from playwright.sync_api import Page, Route, expect
+from screens import on_each_screen
 
 from lessons import contents
 
@@ -135,6 +136,7 @@ def test_back_while_playing_pauses(open_page) -> None:
     paused(page)
 
 
+@on_each_screen()
 def test_keys(open_page) -> None:
     page = open_page("/retries?view=present")
     for key, expected in (
@@ -287,16 +289,21 @@ def test_a_changed_column_is_in_view(open_page) -> None:
     expect(page.locator("[data-table=outbox] td.altered").last).to_be_in_viewport(ratio=0.9)
 
 
-def test_who_has_asked_for_whole_runs_gets_them_where_nothing_is_asked(open_page) -> None:
+@on_each_screen()
+def test_who_has_asked_for_whole_runs_gets_them_where_nothing_is_asked(open_page, screen) -> None:
     page = open_page("/redelivery")
+    screen.unfold(page)
     page.get_by_role("link", name="Show the whole run").click()
     expect(page).to_have_url(re.compile("future=1"))
     page.goto("/retries")
+    screen.unfold(page)
     expect(page.get_by_role("link", name="Show the whole run")).to_be_visible()
     page.goto("/fan-out/old-update")
+    screen.unfold(page)
     page.get_by_role("link", name="Only up to now").click()
     expect(page.get_by_role("link", name="Show the whole run")).to_be_visible()
     page.reload()
+    screen.unfold(page)
 
     expect(page.get_by_role("link", name="Show the whole run")).to_be_visible()
 
@@ -673,6 +680,7 @@ def test_a_speed_that_was_just_chosen_is_kept_by_the_next_step(open_page) -> Non
     expect(page).to_have_url(re.compile("pace=1600"))
 
 
+@on_each_screen()
 def test_in_the_presenter_view_a_clicker_steps_whatever_has_the_focus(open_page) -> None:
     page = open_page("/job-queue?view=present&step=2")
     controls = page.locator(":is(a, button, input, select, summary):visible")

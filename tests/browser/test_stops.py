@@ -2,10 +2,10 @@
 
 import re
 
-import pytest
+from places import BEGINS_IN_VIEW
 from playwright.sync_api import Page, expect
+from screens import CALM, KEYBOARD, NO_SCRIPT, SIZES, on_each_screen
 
-SIZES = [(1440, 900), (768, 1024), (390, 844)]
 # What moved by itself, whoever pressed a key just before: all but what a panel or the clock's line shows, and a
 # question, which is as high as it needs.
 SHIFTS = """() => {
@@ -48,6 +48,12 @@ def at(page: Page, address: str, marked: str | None) -> None:
     expect(page.locator(".stop.at")).to_have_count(1 if marked else 0)
 
 
+def begins_in_view(page: Page, words: str) -> None:
+    """In the window, and not behind the strip."""
+    expect(page.locator(words)).to_be_in_viewport()
+    assert page.locator(words).evaluate(BEGINS_IN_VIEW), words
+
+
 def read_on(page: Page) -> None:
     """Scrolls by the mouse until the text marks another stop."""
     marked = "document.querySelector('.words .at')?.id"
@@ -61,10 +67,10 @@ def read_on(page: Page) -> None:
     raise AssertionError("the stage does not follow")
 
 
-@pytest.mark.parametrize("size", SIZES, ids=str)
-def test_the_stage_follows_the_text_and_nothing_else_moves(open_page, size) -> None:
-    width, height = size
-    page = open_page("/outbox", viewport={"width": width, "height": height})
+@on_each_screen(always="desktop tablet phone")
+def test_the_stage_follows_the_text_and_nothing_else_moves(open_page, screen) -> None:
+    width, height = SIZES[screen.name]
+    page = open_page("/outbox")
     expect(page.locator(".stop.at")).to_have_count(0)
     still(page)  # the copy buttons of the text's listings are there
     page.evaluate(SHIFTS)
@@ -142,8 +148,10 @@ def test_only_another_run_or_a_step_by_hand_frees_the_stage_and_a_reload_keeps_w
     expect(page.locator(".words .at")).to_have_count(0)
 
 
-def test_a_job_moves_from_lane_to_lane_unless_a_key_is_held(open_page) -> None:
+@on_each_screen()
+def test_a_job_moves_from_lane_to_lane_unless_a_key_is_held(open_page, screen) -> None:
     page = open_page("/retries?step=3&open=1")
+    screen.unfold(page)  # its checkbox keeps the focus, and the arrows step all the same
     page.evaluate(MOVES)
     page.keyboard.press("ArrowRight")
     page.keyboard.press("ArrowRight")
@@ -164,6 +172,7 @@ def test_a_job_moves_from_lane_to_lane_unless_a_key_is_held(open_page) -> None:
     page.keyboard.up("ArrowRight")
 
 
+@on_each_screen()
 def test_with_reduced_motion_nothing_follows_and_nothing_moves(open_page) -> None:
     page = open_page("/retries?step=3", reduced_motion="reduce")
     page.evaluate(MOVES)
@@ -177,13 +186,15 @@ def test_with_reduced_motion_nothing_follows_and_nothing_moves(open_page) -> Non
     assert [] == page.evaluate("moves")
 
 
-def test_without_javascript_a_stop_is_a_link_to_the_same_place_with_the_stage_at_its_moment(open_page) -> None:
-    page = open_page("/outbox", js=False, viewport={"width": 1440, "height": 900})
-    page.locator("#stop-2 a[data-go]").click()
+@on_each_screen(KEYBOARD, always="desktop")
+def test_without_javascript_a_stop_is_a_link_to_the_same_place_with_the_stage_at_its_moment(open_page, screen) -> None:
+    page = open_page("/outbox", js=False)
+    screen.press(page.locator("#stop-2 a[data-go]"))
 
+    page.wait_for_url("**/outbox?step=8#stop-2")
     assert "8" == step(page)
-    expect(page.locator("#stop-2")).to_be_in_viewport()
-    expect(page.locator("#board")).to_be_in_viewport(ratio=1)
+    begins_in_view(page, "#stop-2")
+    expect(page.locator("#picture" if screen.narrow else "#board")).to_be_in_viewport(ratio=1)
 
 
 def test_above_the_text_the_stage_is_where_it_was(open_page) -> None:
@@ -226,3 +237,31 @@ def test_whoever_changes_the_run_has_the_stage_for_themselves(open_page) -> None
 
     expect(page.get_by_role("button", name="Back to the text")).to_be_visible()
     expect(page.locator(".changed")).to_contain_text("Max attempts 3")
+
+
+@on_each_screen(KEYBOARD, CALM, always="phone-keyboard")
+def test_buttons_and_links_bring_the_stage_to_a_stop_though_it_does_not_follow(open_page, screen) -> None:
+    page = open_page("/outbox")
+    if screen.way != CALM:
+        screen.press(page.get_by_label("Follow the text"))
+    expect(page.get_by_label("Follow the text")).not_to_be_checked()
+    for control, number, stop in (
+        ("#stop-2 a[data-go]", 8, "stop-2"),
+        ("#stop-back", 2, "stop-1"),
+        ("#t-next", 4, None),
+        ("#stop-rejoin", 2, "stop-1"),
+        ("#stop-next", 8, "stop-2"),
+    ):
+        screen.press(page.locator(control))
+        at(page, f"/outbox?step={number}", stop)
+    page.wait_for_function(BEGINS_IN_VIEW, arg=page.locator("#stop-2").element_handle())
+
+
+@on_each_screen(NO_SCRIPT, always="phone")
+def test_neither_a_heading_that_is_linked_to_nor_the_focus_is_behind_the_strip(open_page) -> None:
+    page = open_page("/redelivery?step=1&open=1#what-it-means")
+    begins_in_view(page, "#what-it-means")
+    page.locator(".prose a").last.focus()
+    for _ in range(15):
+        page.keyboard.press("Shift+Tab")
+        assert page.locator("a:focus").evaluate_all(f"all => all.every({BEGINS_IN_VIEW})"), page.inner_text(":focus")
