@@ -18,7 +18,14 @@ SHIFTS = """() => {
     }
   }).observe({ type: "layout-shift" });
 }"""
-STILL = "() => new Promise((done) => { const from = scrollY; setTimeout(() => done(from === scrollY), 200); })"
+# Frames are counted: on a busy machine time passes though no scrolling is drawn.
+STILL = """async () => {
+  for (let frames = 0, from = scrollY; frames < 12; frames++) {
+    await new Promise(requestAnimationFrame);
+    if (from !== scrollY) [frames, from] = [0, scrollY];
+  }
+  return scrollY;
+}"""
 MOVES = """() => {
   window.moves = [];
   const animate = Element.prototype.animate;
@@ -35,8 +42,7 @@ def step(page: Page) -> str | None:
 
 def still(page: Page) -> float:
     """How far the page is scrolled, once it is at rest."""
-    page.wait_for_function(STILL)
-    return page.evaluate("scrollY")
+    return page.evaluate(STILL)
 
 
 def at(page: Page, address: str, marked: str | None) -> None:
