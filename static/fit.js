@@ -32,8 +32,13 @@ export function fit() {
   document.querySelectorAll(".moment .source").forEach(wholeLines);
 }
 
-// What the step has printed is whole, and older effects make room for it; where that is not enough the last line is.
+// What the step has printed is whole, and the effects make room for it: by smaller letters, then without the older ones.
+// Where that is not enough the last line is.
 function shareRoom(printed, effects) {
+  if (effects && tight(printed)) {
+    sizes.set("effects", SMALLEST);
+    fitPanel(effects, LEAST.effects);
+  }
   for (const row of effects?.querySelectorAll("li:not(.left-out, :last-child)") ?? []) {
     if (!tight(printed)) return;
     row.classList.add("left-out");

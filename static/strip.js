@@ -24,6 +24,8 @@ function spare() {
   }
   for (const row of spared) row.classList.add("unseen");
   if (room < 0) return; // a row that is too high scrolls
+  box.querySelector(".drawn").removeAttribute("style"); // the room that keepInView has made to scroll in
+  box.scrollTop = 0;
   box.dataset.spared = spared.length ? `${spared.length} more ${spared[1] ? "rows" : "row"}` : "";
 }
 

@@ -165,6 +165,7 @@ BARS = r"""all => all.map((one) => {
 
 
 @pytest.mark.parametrize("scheme", ["light", "dark"])
+@on_each_screen()
 def test_bars_are_told_apart_without_colour_and_seen_on_their_card(open_page, scheme) -> None:
     page, shapes = open_page("/healthz", color_scheme=scheme), {}
     for run in ("/dead-letters?replay_at_ms=60000&step=last", "/redelivery?step=last", "/fan-out?step=last"):

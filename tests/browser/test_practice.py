@@ -90,6 +90,9 @@ def test_python_comes_when_somebody_begins_to_write_and_not_before(open_page) ->
     assert any("pyodide.asm.wasm" in url for url in asked)
     assert places == (button.evaluate(PLACE), status.evaluate(PLACE))
 
+    page.goto("/retries/edit")  # on the next page nobody has to begin
+    expect(status).to_have_text("Python is ready.", timeout=SLOW_MS)
+
 
 @pytest.mark.parametrize("path", ["/", "/practice", "/retries"])
 def test_pages_without_code_to_write_load_neither_editor_nor_python(open_page, path) -> None:
@@ -622,6 +625,7 @@ def late(route) -> None:
     route.abort()
 
 
+@on_each_screen()
 def test_the_button_waits_for_python_and_tries_again_when_it_does_not_come(open_page) -> None:
     page = open_page(EXERCISE, errors=("ERR_FAILED", "wasm instantiation failed", "Failed to fetch", "HTTP", "503"))
     bench, button, held = page.locator(".bench"), page.locator("[data-run]"), []

@@ -856,7 +856,10 @@ def linked_runs() -> list[str]:
     return sorted(f"{path}?{query}" for path, queries in runs.items() for query in queries)
 
 
-ONCE_CUT = ("/fan-out?failing=warehouse&failures=1&orders=3&warehouse_ms=5000&step=1",)
+ONCE_CUT = (
+    "/fan-out?failing=warehouse&failures=1&orders=3&warehouse_ms=5000&step=1",
+    "/idempotent-consumer?primary_key=no&step=1",
+)
 
 
 @pytest.mark.parametrize(
@@ -875,6 +878,16 @@ def test_nor_in_the_presenter_view_of_the_runs_that_pages_link_to(open_page, pyt
         assert seen >= (steps if steps <= 1500 else 5)
 
     assert {} == {size: faults[:4] for size, faults in told.items() if faults}
+
+
+@pytest.mark.parametrize(
+    "moment", ["/retries/crowd?step=last", "/retries?receipts=50&step=784", "/outbox?rows=150&step=1048"]
+)
+def test_six_effects_and_all_that_a_step_prints_have_room_in_the_smallest_window(open_page, moment) -> None:
+    page = open_page(f"{moment}&view=present", viewport={"width": 1024, "height": 768})
+
+    assert 5 <= page.locator("#effects li, #log .current").count()
+    expect(page.locator("#effects .left-out, #log .current.left-out")).to_have_count(0)
 
 
 @pytest.mark.parametrize(

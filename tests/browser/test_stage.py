@@ -129,3 +129,18 @@ def test_the_whole_page_refuses_to_be_framed(framed) -> None:
     page = framed("/redelivery?step=13", errors=("frame-ancestors",))
 
     assert page.frames[1].url.startswith("chrome-error:")
+
+
+@on_each_screen(NO_SCRIPT)
+@pytest.mark.parametrize("view", ["page", "present"])
+def test_no_room_is_kept_for_what_is_to_come_and_no_band_is_blank_below_the_sentence(open_page, view) -> None:
+    """Two runs that begin alike, of which one ends at once and one goes on for long."""
+    page, rooms = open_page("/healthz"), []
+    for attempts in (1, 9):
+        page.goto(f"/retries?max_attempts={attempts}&step=2&view={view}")
+        rooms.append(page.locator("#now, .moment .panel").evaluate_all("all => all.map(one => one.offsetHeight)"))
+    sentence = page.locator(".sentence")
+    line = sentence.evaluate("one => parseFloat(getComputedStyle(one).lineHeight)")
+
+    assert rooms[0] == rooms[1]
+    assert page.locator(".panels").bounding_box()["y"] - sentence.bounding_box()["y"] < 4 * line
