@@ -51,7 +51,7 @@ async function follow(control) {
   const chosen = control.closest(".goal-more"); // whoever has chosen in there is done with it
   const open = [...lab.querySelectorAll("details[id][open]")].filter((one) => !chosen?.contains(one)).map((one) => one.id);
   const { every } = control.dataset; // of this press: the answer changes the control
-  leave(address, "button");
+  leave(address, control.matches("#drive *, .goal details *, #d-other") ? "button" : "hand");
   // What the text has asked for a moment ago must not come after it.
   giveUp();
   await htmx.ajax("GET", address, { source: lab, target: lab, select: "#lab", swap: "outerMorph", push: "true" });

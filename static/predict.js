@@ -113,6 +113,7 @@ document.addEventListener("htmx:after:swap", () => {
 
 // On a phone an answer lies over the text, until that is read on.
 let read = null;
+for (const kind of ["pointerdown", "keydown"]) addEventListener(kind, () => (read ??= scrollY), true);
 addEventListener("scroll", () => {
   const told = $("#ask:not(.read) .outcome");
   if (!told) return void (read = scrollY);

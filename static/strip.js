@@ -1,11 +1,12 @@
-// The strip of a narrow window has room for a few rows of the picture, and shows them whole: those in which something has
-// just happened, then the outside world, the actors and the jobs, each the latest first. All others are still heard, and the
-// whole stage shows them.
+// The strip of a narrow window has room for a few rows of the picture, and shows them whole: one in which something has
+// just happened, then the outside world, who has held a job, and the rest, each the latest first. All others are still heard,
+// and the whole stage shows them.
 
 import "./app.js"; // which marks the rows first
 
-const FIRST = ["[data-touched]:not(.of-job)", "[data-touched]", ".of-party", ".of-actor", "*"];
+const FIRST = [".of-party", ".of-actor:has(.leased, .orphan, .known)", "[data-touched]", "*"];
 const rank = (row) => FIRST.findIndex((which) => row.matches(which));
+const isEmpty = (row) => row.querySelector(".name b")?.textContent === "0"; // the chart of a lane
 const height = (one) => one.getBoundingClientRect().height;
 
 function spare() {
@@ -16,10 +17,11 @@ function spare() {
   delete box.dataset.spared;
   if (!document.querySelector("#whole:not(:checked)")?.offsetWidth) return;
   let room = height(box) - height(box.querySelector(".axis-labels"));
-  rows.sort((one, other) => rank(one) - rank(other) || other.dataset.last - one.dataset.last);
+  rows.sort((one, other) => rank(one) - rank(other) || isEmpty(one) - isEmpty(other) || other.dataset.last - one.dataset.last);
+  const first = rows.find((row) => row.matches("[data-touched]")) ?? rows[0];
   const spared = [];
-  for (const row of rows) {
-    if (height(row) > room && row !== rows[0]) spared.push(row);
+  for (const row of new Set(first && [first, ...rows])) {
+    if (height(row) > room && row !== first) spared.push(row);
     else room -= height(row);
   }
   for (const row of spared) row.classList.add("unseen");

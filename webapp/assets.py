@@ -33,7 +33,8 @@ FIXED = ("vendor/pyodide",)  # it loads its own files, by their names, from one 
 REFERENCE = re.compile(r"""(?<=["'(])\.{1,2}/[\w./-]+\.\w+(?=["')?#])""")
 # A quarter of what our files weigh, and nothing to a browser: comments, and the spaces that lay the source out. The
 # lines of a script stay, with their numbers; a comment stays where a quote in it leaves a doubt whether it is one.
-IDLE_IN_SCRIPT = re.compile(r"""^ *//.*|^ +|(?<=[;{,]) // [^"'`\n]*$""", re.MULTILINE)
+# So no string of a script goes over several lines.
+IDLE_IN_SCRIPT = re.compile(r"""^ *//.*|^ +|(?<=[;{,]) // (?:[^"'`\n]|\b'\b)*$""", re.MULTILINE)
 IDLE_IN_SHEET = re.compile(r"""/\*.*?\*/\s*|("[^"\n]*"|'[^'\n]*')|(?<=[{};:,])\s+|;?\s+(?=[{}])""", re.DOTALL)
 TYPES = MimeTypes()  # Python's own table: a machine's can say that .js is text/plain
 TYPES.add_type("text/javascript", ".js")

@@ -202,7 +202,7 @@ def when(value: int, axis: Axis) -> str:
 
 def span(width: int, axis: Axis) -> str:
     """The width of a bucket in words."""
-    return in_seconds(width) if axis.by_time else f"{width} steps"
+    return in_seconds(width) if axis.by_time else "step" if width == 1 else f"{width} steps"
 
 
 def _x(value: float, axis: Axis) -> float:

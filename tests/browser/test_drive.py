@@ -227,7 +227,7 @@ def test_what_the_text_leads_to_reaches_no_goal_and_whoever_goes_on_from_there_d
     expect(page.locator("main")).to_contain_text("Put a job into the queue")
 
 
-@pytest.mark.parametrize("then", ["reload", "step", "back", "question"])
+@pytest.mark.parametrize("then", ["reload", "step", "back", "goal", "question"])
 def test_a_run_of_the_text_is_not_the_readers_however_it_is_looked_at(open_page, then) -> None:
     page = open_page(f"/{SLUG}", reduced_motion="reduce", **window((1440, 900)))
     page.get_by_role("link", name="what becomes of the job").click()
@@ -242,6 +242,10 @@ def test_a_run_of_the_text_is_not_the_readers_however_it_is_looked_at(open_page,
             press(page, "again", "an empty queue")
             page.go_back()
             expect(page.locator(".sentence")).to_contain_text("dead letters")
+        case "goal":
+            page.locator("#d-goals > summary").click()
+            page.locator(".goal .title").nth(2).click()
+            goal(page, 3)
         case "question":
             press(page, "again", "an empty queue")
             page.locator("a[data-ask][href*='fail.A+enqueue.invoice']").first.click()

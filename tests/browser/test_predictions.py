@@ -341,3 +341,25 @@ def test_an_answer_that_cannot_be_sent_can_be_sent_again(open_page) -> None:
     page.get_by_role("button", name="Answer", exact=True).click()
 
     expect(page.locator(".outcome.right")).to_be_visible()
+
+
+def test_on_a_phone_the_next_question_has_its_buttons_below_a_long_reply(open_page) -> None:
+    page = open_page("/job-queue", viewport={"width": 390, "height": 844}, reduced_motion="reduce")
+    page.get_by_role("link", name="Predict first").first.click()
+    page.get_by_label("at once, at").check()
+    page.keyboard.press("Enter")
+    expect(page.locator(".outcome.wrong")).to_be_visible()
+
+    assert [] == page.locator("form.predict button").evaluate_all(COVERED)
+
+
+def test_on_a_phone_an_answer_does_not_cover_the_heading_that_one_goes_to(open_page) -> None:
+    asked = contents.section("redelivery").predictions[0]
+    page = open_page(
+        f"/redelivery?step={asked.shown_at}&said={asked.name}.skip", viewport={"width": 390, "height": 844}
+    )
+    expect(page.locator(".outcome")).to_be_visible()
+    page.get_by_text("On this page").click()
+    page.get_by_role("link", name="What it means").click()
+
+    expect(page.locator(".outcome")).to_be_hidden()

@@ -846,6 +846,21 @@ def test_the_whole_stage_has_the_rows_for_which_the_strip_has_no_room(open_page)
     expect(spared).to_have_count(0)
 
 
+@pytest.mark.parametrize("width", [360, 390])
+def test_the_strip_keeps_both_workers_of_a_redelivery_and_says_what_it_leaves_out(open_page, width) -> None:
+    page = open_page("/redelivery?step=11", viewport={"width": width, "height": 800})
+    expect(page.locator(".picture-row:not(.unseen) bdi")).to_contain_text(["worker A", "worker B", "Ada"])
+    assert "more row" in page.locator(".picture-scroll").evaluate("one => getComputedStyle(one, '::before').content")
+
+    page.set_viewport_size({"width": 800, "height": width})
+    assert page.locator("#lab").bounding_box()["height"] < 0.55 * width
+
+
+def test_of_a_crowd_the_strip_shows_the_lanes_that_have_jobs(open_page) -> None:
+    page = open_page("/retries/crowd?jobs=200&step=last", viewport={"width": 390, "height": 844})
+    expect(page.locator(".picture-row:not(.unseen) .name")).to_contain_text(["attempts", "dead 200"])
+
+
 def linked_runs() -> list[str]:
     """The default run of each section, and all that a text links to, each at its first step."""
     runs = {f"/{section.slug}": {"step=1"} for section in contents.sections()}

@@ -111,9 +111,12 @@ def test_the_stage_follows_the_text_and_nothing_else_moves(open_page, screen) ->
 
     # Reading on brings the moment of what is read, and the words stay where they are.
     page.mouse.move(width / 4, height - 60)
-    while step(page) == "2":
+    for _ in range(60):
         page.mouse.wheel(0, 120)
         still(page)
+        if step(page) != "2":
+            break
+    assert "2" != step(page)
     expect(page.locator(".words .at")).to_be_in_viewport()
     assert [] == page.evaluate("shifts")
 
@@ -124,7 +127,7 @@ def test_the_stage_follows_the_text_and_nothing_else_moves(open_page, screen) ->
     page.locator("#what-it-means").scroll_into_view_if_needed()
     page.mouse.wheel(0, 3000)
     still(page)
-    assert "1" == step(page)
+    assert ("1", 0) == (step(page), page.locator(".words .at").count())
 
 
 def test_only_another_run_or_a_step_by_hand_frees_the_stage_and_a_reload_keeps_what_was(open_page) -> None:

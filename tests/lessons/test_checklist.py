@@ -90,12 +90,12 @@ CHECKLIST = {
         acks in time                           | in time, and the job is deleted
         dies                                   | the lease runs out, and everybody can see the job again
         only an ack removes it                 | Nothing but an ack deletes a job
-        back after a crash                     | After a crash it comes back
+        back after a crash                     | If its worker crashes, the job comes back
         type 1 and its payload                 | send-receipt, with an order and an e-mail address
         type 2 and its payload                 | render-invoice, with an order
         the clock is handed in                 | It asks the clock that it was given
         1, 2, 4, up to a cap                   | 1 s, 2 s, 4 s and so on, up to 60 s
-        jitter: half to full                   | fixes half of the pause and leaves the other half to chance
+        jitter: half to full                   | keeps half of the pause as it is and leaves the other half to chance
         chance is a parameter                  | Chance comes in as an argument
         enqueue's id                           | A producer may choose the id
         enqueue ignores a known id             | the second one is ignored
@@ -104,7 +104,7 @@ CHECKLIST = {
         a crash uses up an attempt             | its attempt counts all the same
         fail decides                           | fail decides what happens to the job
         one job at a time                      | It takes one job at a time and calls the handler of its type
-        PermanentJobError                      | With it a handler calls its failure permanent
+        PermanentJobError                      | A handler raises it to say that another try will not help
         drain                                  | drain goes on until nothing is due
         the boundary                           | at 29.999 s | at 30 s
     """,
