@@ -286,6 +286,18 @@ def test_a_second_tab_and_a_reload_know_the_answer(open_page) -> None:
     expect(other.locator("#ask")).to_contain_text(f"You said {WHEN.right.text} here.")
 
 
+def test_on_a_phone_an_answer_stays_when_a_reload_scrolls_to_where_one_was(open_page) -> None:
+    page = open_page(ASKING, reduced_motion="reduce", viewport={"width": 390, "height": 844})
+    page.evaluate("scrollTo(0, 600)")
+    page.get_by_role("button", name="Skip", exact=True).click()
+    at_step(page, WHEN.shown_at)
+    page.reload()
+    page.wait_for_function("() => scrollY > innerHeight / 3")
+    page.evaluate("dispatchEvent(new Event('scroll'))")  # the browser's own may come before the script, or later
+
+    expect(page.locator(".outcome")).to_be_visible()
+
+
 @on_each_screen()
 def test_reduced_motion_goes_to_the_answer_at_once(open_page) -> None:
     page = open_page(ASKING, reduced_motion="reduce")

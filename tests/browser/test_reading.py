@@ -138,6 +138,15 @@ def test_a_click_in_a_stops_text_brings_the_stage_there(open_page) -> None:
     expect(page.locator("#transport")).to_have_attribute("data-step", step)
 
 
+def test_whoever_selects_words_of_a_stop_leaves_the_stage_where_it_is(open_page) -> None:
+    page = open_page("/outbox", reduced_motion="reduce")
+    stop = page.locator(".stop").nth(1)
+    stop.select_text()
+    stop.dispatch_event("click")  # as at the end of a drag
+
+    expect(stop).to_have_class("stop")
+
+
 def test_the_whole_run_and_the_whole_text_are_a_press_away_on_each_screen(open_page) -> None:
     for width, height in ((1440, 900), (768, 1024), (390, 844)):
         page = open_page("/redelivery?step=3", viewport={"width": width, "height": height})

@@ -861,6 +861,12 @@ def test_of_a_crowd_the_strip_shows_the_lanes_that_have_jobs(open_page) -> None:
     expect(page.locator(".picture-row:not(.unseen) .name")).to_contain_text(["attempts", "dead 200"])
 
 
+def test_of_the_actors_the_strip_keeps_the_one_who_acted_last(open_page) -> None:
+    page = open_page("/redelivery?step=last", viewport={"width": 390, "height": 700})
+
+    expect(page.locator("#picture .of-actor:not(.unseen)")).to_have_attribute("data-row", "worker B")
+
+
 def linked_runs() -> list[str]:
     """The default run of each section, and all that a text links to, each at its first step."""
     runs = {f"/{section.slug}": {"step=1"} for section in contents.sections()}

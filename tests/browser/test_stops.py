@@ -181,6 +181,16 @@ def test_a_job_moves_from_lane_to_lane_unless_a_key_is_held(open_page, screen) -
     page.keyboard.up("ArrowRight")
 
 
+def test_a_checkbox_with_the_focus_takes_the_space_bar_and_leaves_the_arrows_to_the_run(open_page) -> None:
+    page = open_page("/outbox?step=2")
+    follow = page.get_by_label("Follow the text")
+    follow.press("Space")
+    expect(follow).not_to_be_checked()
+    follow.press("ArrowRight")
+
+    at(page, "/outbox?step=4", None)
+
+
 @on_each_screen()
 def test_with_reduced_motion_nothing_follows_and_nothing_moves(open_page) -> None:
     page = open_page("/retries?step=3", reduced_motion="reduce")

@@ -257,6 +257,7 @@ def test_the_same_text_is_gzipped_to_the_same_bytes(client):
         ("a.js", '// why\nif (a) { // so\n  b("http://c"); // too\n}', '\nif (a) {\nb("http://c");\n}'),
         ("a.js", 'say("a, // b");', 'say("a, // b");'),
         ("a.js", "say('a, // b');", "say('a, // b');"),
+        ("a.js", "say(`a, // b`);", "say(`a, // b`);"),
         ("a.css", "/* it's so */\na :is(b, c) {\n  top: calc(1px + 2%);\n}\n", "a :is(b,c){top:calc(1px + 2%)}"),
         ("a.css", 'a { content: "b, /* c */ }"; }', 'a{content:"b, /* c */ }"}'),
     ],
