@@ -865,7 +865,8 @@ def measure_keys() -> list[dict[str, Any]]:
     many presses without a wait are lost. Nothing where there is no Chromium."""
     from playwright.sync_api import TimeoutError, sync_playwright
 
-    path = os.environ.get("QUEUE_LAB_CHROMIUM") or shutil.which("chromium") or shutil.which("google-chrome")
+    names = ("chromium", "google-chrome", "chromium-headless-shell")
+    path = os.environ.get("QUEUE_LAB_CHROMIUM") or next(filter(None, map(shutil.which, names)), None)
     if not path:
         return []
     with running(APPLICATION) as server, sync_playwright() as playwright:
