@@ -31,9 +31,8 @@ LEVEL = 5  # of 9 for pages: higher ones take longer and gain little
 PIECE = 100_000  # bytes of a page that are compressed in one go: a few milliseconds
 FIXED = ("vendor/pyodide",)  # it loads its own files, by their names, from one folder
 REFERENCE = re.compile(r"""(?<=["'(])\.{1,2}/[\w./-]+\.\w+(?=["')?#])""")
-# A quarter of what our files weigh, and nothing to a browser: comments, and the spaces that lay the source out. The
-# lines of a script stay, with their numbers; a comment stays where a quote in it leaves a doubt whether it is one.
-# So no string of a script goes over several lines.
+# What is nothing to a browser: comments, and the spaces that lay the source out. The lines of a script stay, with their
+# numbers, and so does a comment that may be the end of a string. No string of a script may go over several lines.
 IDLE_IN_SCRIPT = re.compile(r"""^ *//.*|^ +|(?<=[;{,]) // (?:[^"'`\n]|\b'\b)*$""", re.MULTILINE)
 IDLE_IN_SHEET = re.compile(r"""/\*.*?\*/\s*|("[^"\n]*"|'[^'\n]*')|(?<=[{};:,])\s+|;?\s+(?=[{}])""", re.DOTALL)
 TYPES = MimeTypes()  # Python's own table: a machine's can say that .js is text/plain
