@@ -531,7 +531,7 @@ GOALS = (
         "Let a job that only crashes end in the dead letters.",
         crashes_end_in_the_dead_letters,
         "The hardened queue looks at the limit by itself. Crash there with one job as often as max attempts allows. "
-        "After its second lost lease it pauses: “To the next due time”. At last a sweep, once a minute, gives it up.",
+        "After its second lost lease it pauses: “To the next due time”. After the last, wait a minute for the sweeper.",
         (),
         Params(ops=f"enqueue {CRASH} {CRASH} advance.30000 {CRASH}", queue="hardened"),
     ),

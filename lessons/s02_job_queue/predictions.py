@@ -13,7 +13,7 @@ def when_the_job_is_there_again(run: Run) -> Ask:
     return Ask(
         title="When can worker B have the job of the dead worker?",
         question=f"Worker A has claimed job-1 at t={s(claimed.at_ms)} and dies with it at once. "
-        f"A lease lasts {s(run.params.visibility_ms)}. How soon can worker B have the job?",
+        f"A lease lasts {s(run.params.visibility_ms)}. From when can worker B have the job?",
         before=run.find(ClockMoved, nth=2),
         right=f"at t={s(ended.at_ms)}",
         shown=ended,

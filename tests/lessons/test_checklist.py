@@ -96,7 +96,7 @@ CHECKLIST = {
         the clock is handed in                 | It asks the clock that it was given
         1, 2, 4, up to a cap                   | 1 s, 2 s, 4 s and so on, up to 60 s
         jitter: half to full                   | keeps half of the pause as it is and leaves the other half to chance
-        chance is a parameter                  | Chance comes in as an argument
+        chance is a parameter                  | random is an argument
         enqueue's id                           | A producer may choose the id
         enqueue ignores a known id             | the second one is ignored
         why that helps                         | no second one is made
@@ -209,8 +209,8 @@ CHECKLIST = {
         naive path                             | the checkout does the obvious
         outbox path                            | it uses an outbox
         run 1 marks nothing                    | but cannot publish its message
-        run 2                                  | In run 2 the queue is back
-        run 3                                  | Run 3 finds nothing to do
+        run 2                                  | The second time that the relay runs, the queue is back
+        run 3                                  | The third time it finds nothing to do
         one job left                           | One job is in the queue, for order 1002
         the statement                          | FOR UPDATE SKIP LOCKED
         a hundred at a time                    | LIMIT 100
