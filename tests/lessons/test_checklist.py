@@ -563,6 +563,16 @@ def test_the_first_chapter_asks_five_questions_and_the_recap_answers_them():
     assert asked == re.findall(folded, contents.chapter("recap").text, re.MULTILINE)
 
 
+def test_the_recap_lists_all_ways_to_a_duplicate_each_with_its_run():
+    listed = contents.chapter("recap").text.partition("## All ways to a duplicate\n")[2].partition("\n## ")[0]
+    runs = re.findall(r"^\|.+\|.+\| \[[^\]]+\]\(/([\w/-]+)\?\S*step=", listed, re.MULTILINE)
+    chapters = {"sync-checkout", "job-queue", "redelivery", "idempotent-consumer", "outbox", "fan-out"}
+
+    assert 11 == len(runs)
+    assert chapters | {f"redelivery/{one}" for one in ("short-lease", "blocked-renewal", "deploy")} == set(runs)
+    assert "(/recap#all-ways-to-a-duplicate)" in contents.chapter("idempotent-consumer").text
+
+
 def public_names():
     for path in sorted((excerpts.LESSONS / "reference").glob("*.py")):
         for node in ast.parse(path.read_text(encoding="utf-8")).body:

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from lessons import excerpts, stacks
+from lessons import contents, excerpts, stacks
 
 LINK = re.compile(r"\[([^\]]+)\]\(([^)\s]+)\)")
 CELLS = [
@@ -59,3 +59,22 @@ def test_a_product_that_leaves_a_question_out_is_refused(monkeypatch):
 
     with pytest.raises(ValueError, match=r"stacks\.md: Celery must answer claim, death, hold, "):
         stacks.stacks.__wrapped__()
+
+
+@pytest.mark.parametrize(
+    ("slug", "words"),
+    [
+        ("recap", "in this queue it overtakes newer jobs when it is due; others differ"),
+        ("retries", "Sidekiq puts a retry at the tail, and many queues in a database sort by due time"),
+        ("redelivery", "In RabbitMQ the connection holds the job, so there is no lease"),
+        ("production", 'SQS has two, "receive" and "delete", and no fail'),
+        ("job-queue", "open-source Sidekiq takes the job out at the claim"),
+        ("production", "Open-source Sidekiq has no ack"),
+        ("redelivery", "not all do so by default: Celery acks before the work"),
+        ("idempotent-consumer/six-holes", "The five minutes are borrowed from SQS FIFO queues"),
+    ],
+)
+def test_a_text_says_where_real_queues_differ_from_the_lessons(slug, words):
+    texts = {one.slug: one.text for one in (*contents.chapters(), *contents.sections())}
+
+    assert words in LINK.sub(r"\1", texts[slug])

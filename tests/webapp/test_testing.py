@@ -30,6 +30,20 @@ def results(html):
     return re.findall(r'<li id="r-\w+" class="test(?: (passed|failed))?" data-test="(\w+)"', html)
 
 
+def test_each_experiment_stands_where_the_text_speaks_of_it(page):
+    marks = [
+        "Here are the five promises, ready to run",
+        'id="promises"',
+        "Further down you can move it",
+        "break the queue on purpose",
+        'id="mutants"',
+        'id="matrix"',
+        'id="in-production"',
+    ]
+
+    assert marks == sorted(marks, key=page().index)
+
+
 def test_before_a_run_nothing_has_passed(page):
     assert [("", test) for test in mutation.promises()] == results(page())
 
