@@ -15,7 +15,7 @@
     the queue's own records are handed out                      FrozenJob
     claim looks at job after job                                a line of new jobs, two heaps of the others
 
-    a retried job overtakes the jobs behind it                  not closed: the order is the same on purpose
+    a retried job overtakes the jobs behind it                  not closed: the sequence is the same on purpose
     two threads claim the same job                              not closed: see job_queue.py
 
 What an id stands for is decided by type and payload, compared with ==: a payload is plain data.
@@ -105,7 +105,7 @@ NOTHING_YET = Past()
 class FrozenJob(NamedTuple):
     """A job as it is at one moment. Each change makes a new value, so what was handed out stays true.
 
-    As tuples they sort by place, which is their order in the heaps. Two values of one job differ in one of the
+    As tuples they sort by place, which is their rank in the heaps. Two values of one job differ in one of the
     numbers that follow, or not at all.
     """
 
@@ -174,7 +174,7 @@ class HardenedQueue:
         self._done: dict[str, FrozenJob] = {}
         self._forget_at: list[tuple[int, FrozenJob]] = []  # a heap: (time, job) for each of _done
 
-        # A job's place is its turn among the due ones. New jobs are in this order as they come, and nothing changes
+        # A job's place is its turn among the due ones. New jobs are sorted by it as they come, and nothing changes
         # them before their claim; the others need heaps. Heaps cannot be searched, so a value stays when its job
         # changes or goes: whoever meets it later throws it away.
         self._new: deque[FrozenJob] = deque()

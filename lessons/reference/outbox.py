@@ -121,7 +121,7 @@ def relay_outbox(
 
 
 def claim_rows(db: sqlite3.Connection, now_ms: int, batch: int, claim_ms: int) -> list[OutboxRow]:
-    """Unsent messages that no other relay touches until the claim is over, in the order of their ids."""
+    """Unsent messages that no other relay touches until the claim is over, sorted by their ids."""
     with transaction(db):
         rows = db.execute(
             """
@@ -137,7 +137,7 @@ def claim_rows(db: sqlite3.Connection, now_ms: int, batch: int, claim_ms: int) -
             """,
             {"now_ms": now_ms, "claim_ms": claim_ms, "batch": batch},
         ).fetchall()
-    # RETURNING promises no order.
+    # RETURNING promises no sequence.
     return sorted((OutboxRow(*row) for row in rows), key=lambda row: row.id)
 
 

@@ -86,7 +86,7 @@ class Params:
 
     @property
     def operations(self) -> tuple[str, ...]:
-        """The operations in order, such as ("enqueue", "claim.A", "advance.1000")."""
+        """The operations in turn, such as ("enqueue", "claim.A", "advance.1000")."""
         return () if self.ops == NOTHING else tuple(self.ops.split())
 
     def conflicts(self) -> list[params.Conflict]:

@@ -1,6 +1,6 @@
 """Random operations in random order: what holds for every one of them.
 
-A worker that reports is one that was given a receipt: mostly the newest of its job, sometimes one that counts no
+A worker that reports is one that was given a token: mostly the newest of its job, sometimes one that counts no
 more. What was reached is counted over all runs, since a test that never gets there proves nothing.
 """
 
@@ -84,7 +84,7 @@ class ModelQueue:
         self.clock, self.options, self.policy = clock, options, policy
         self.in_queue, self.dead, self.done = [], [], []
         self.forget_at_ms = {}
-        self.numbers = self.receipts = 0
+        self.numbers = self.tokens = 0
 
     def enqueue(self, type, payload, id=None, delay_ms=0):
         now = self.clock.now()
@@ -124,10 +124,10 @@ class ModelQueue:
     def claim(self):
         self.sweep()
         for job in self.due():
-            self.receipts += 1
+            self.tokens += 1
             job.attempts += 1
             job.lost += job.leased_until_ms > 0
-            job.token = f"{job.id}#{self.receipts}"
+            job.token = f"{job.id}#{self.tokens}"
             self._lease(job)
             return job
         return None
@@ -137,16 +137,16 @@ class ModelQueue:
         if self.policy.pause_from and job.lost + 1 >= self.policy.pause_from and not self.is_spent(job):
             job.run_at_ms = job.leased_until_ms + self.options.visibility_ms
 
-    def ack(self, receipt):
-        for job in self.holding(receipt):
+    def ack(self, token):
+        for job in self.holding(token):
             self.in_queue.remove(job)
             self.done.append(job)
             self.forget_at_ms[job.id] = self.clock.now() + self.policy.remember_ms
             return "done"
         return "lost"
 
-    def fail(self, receipt, error, permanent=False):
-        for job in self.holding(receipt):
+    def fail(self, token, error, permanent=False):
+        for job in self.holding(token):
             job.reported = error
             failures = job.attempts - (0 if self.policy.one_limit else job.lost)
             if permanent or failures >= self.options.max_attempts:
@@ -157,14 +157,14 @@ class ModelQueue:
             return "retry"
         return "lost"
 
-    def renew(self, receipt):
-        for job in self.holding(receipt):
+    def renew(self, token):
+        for job in self.holding(token):
             self._lease(job)
             return True
         return False
 
-    def release(self, receipt, for_ms=0):
-        for job in self.holding(receipt):
+    def release(self, token, for_ms=0):
+        for job in self.holding(token):
             job.run_at_ms, job.leased_until_ms, job.token = self.clock.now() + for_ms, 0, None
             job.releases += 1
             job.attempts -= job.releases <= self.policy.free_releases
@@ -186,8 +186,8 @@ class ModelQueue:
         self.dead = [job for job in self.dead if job.id != id]
         return len(self.dead) < before
 
-    def holding(self, receipt):
-        return [job for job in self.in_queue if job.token == receipt]
+    def holding(self, token):
+        return [job for job in self.in_queue if job.token == token]
 
     def _bury(self, job, error):
         self.in_queue.remove(job)
@@ -219,7 +219,7 @@ class TurningClock:
 
 
 class Hardened(RuleBasedStateMachine):
-    """The model and the queue side by side, and workers who do with their receipts whatever they like."""
+    """The model and the queue side by side, and workers who do with their tokens whatever they like."""
 
     seen: ClassVar = Counter()
     make_clock = ManualClock
@@ -230,7 +230,7 @@ class Hardened(RuleBasedStateMachine):
         options = QueueOptions(max_attempts, VISIBILITY_MS, backoff=lambda attempt: 10 * attempt)
         self.model = ModelQueue(self.clock, options, policy)
         self.queue = HardenedQueue(self.clock, options, policy)
-        self.receipts = ["a", "job-1", ""]  # and all that were given: the old ones stay
+        self.tokens = ["a", "job-1", ""]  # and all that were given: the old ones stay
         self.added = self.acked = self.discarded = 0
         self.holders = {}  # id -> when the newest lease ends, until its holder reports
 
@@ -322,7 +322,7 @@ class Hardened(RuleBasedStateMachine):
             return
         assert self.holders.get(job.id, 0) <= now, "somebody else holds it"
         self.holders[job.id] = job.leased_until_ms
-        self.receipts.append(job.token)
+        self.tokens.append(job.token)
         leased_until_ms, last_error = before[job.id]
         self.seen[f"claim: attempt {job.attempts}"] += 1
         self.seen["claim: after a lease that ended"] += leased_until_ms > 0
@@ -358,10 +358,10 @@ class Hardened(RuleBasedStateMachine):
             self.seen["buried: an error stays"] += "; before that: " in letter.last_error
         return answer
 
-    def report(self, name, receipt, *arguments):
-        job = next(iter(self.model.holding(receipt)), None)
+    def report(self, name, token, *arguments):
+        job = next(iter(self.model.holding(token)), None)
         late = job is not None and job.leased_until_ms <= self.clock.now()
-        answer = self.both(name, receipt, *arguments)
+        answer = self.both(name, token, *arguments)
         self.seen[f"{name}: {answer}"] += 1
         self.seen[f"{name}: accepted after the lease"] += late
         if answer not in ("lost", False):
@@ -375,12 +375,12 @@ class Hardened(RuleBasedStateMachine):
         return [job.token for job in self.model.in_queue if job.token]
 
     def one_that_counts(self, which, late):
-        """The receipt of a delivery that nobody has settled; with `late`, when its lease is over."""
-        receipt = pick(which, self.holding())
+        """The token of a delivery that nobody has settled; with `late`, when its lease is over."""
+        token = pick(which, self.holding())
         if late:
-            (job,) = self.model.holding(receipt)
+            (job,) = self.model.holding(token)
             self.clock.advance(max(0, job.leased_until_ms - self.clock.now()))
-        return receipt
+        return token
 
     @precondition(holding)
     @rule(which=which, late=late)
@@ -395,9 +395,9 @@ class Hardened(RuleBasedStateMachine):
     @precondition(holding)
     @rule(which=which, late=late, times=st.sampled_from([1, 1, 12]))
     def renew(self, which, late, times):
-        receipt = self.one_that_counts(which, late)
+        token = self.one_that_counts(which, late)
         for _ in range(times):
-            self.report("renew", receipt)
+            self.report("renew", token)
 
     @precondition(holding)
     @rule(which=which, late=late, for_ms=delays_ms)
@@ -407,7 +407,7 @@ class Hardened(RuleBasedStateMachine):
     @rule(which=which, report=st.sampled_from([("ack",), ("fail", "503"), ("renew",), ("release",)]))
     def report_with_any_token(self, which, report):
         name, *arguments = report
-        self.report(name, pick(which, self.receipts), *arguments)
+        self.report(name, pick(which, self.tokens), *arguments)
 
     @precondition(lambda self: self.model.dead)
     @rule(which=which)
@@ -510,7 +510,7 @@ class Orderly(RuleBasedStateMachine):
         policy = Policy(pause_from=None, one_limit=True)  # as the lesson's queue decides
         self.lesson, self.hardened = JobQueue(self.clock, options), HardenedQueue(self.clock, options, policy)
         self.queues = self.lesson, self.hardened
-        self.held = {}  # id -> the receipts that the two queues gave for the newest claim
+        self.held = {}  # id -> the tokens that the two queues gave for the newest claim
         self.number = 0
 
     @rule(pause_ms=pauses_ms)
@@ -560,10 +560,8 @@ class Orderly(RuleBasedStateMachine):
         self.settle(pick(which, list(self.held)), "fail", error, permanent)
 
     def settle(self, id, method, *arguments):
-        receipts = self.held.pop(id)
-        answers = [
-            getattr(queue, method)(receipt, *arguments) for queue, receipt in zip(self.queues, receipts, strict=True)
-        ]
+        tokens = self.held.pop(id)
+        answers = [getattr(queue, method)(token, *arguments) for queue, token in zip(self.queues, tokens, strict=True)]
         assert answers[0] == answers[1]
         self.seen[answers[0]] += 1
 
