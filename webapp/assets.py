@@ -27,14 +27,18 @@ from webapp.turns import let_others_go
 SMALL = 500  # bytes; below it compression gains less than its header costs
 LARGE = 250_000  # bytes; from here on the best compression takes a second or more: too long for a start
 FORMS = {"br": ".br", "gzip": ".gz"}  # encoding, the preferred first -> ending of the file that has it
-LEVEL = 5  # of 9 for pages: higher ones take longer and gain little
+LEVEL = 6  # of 9 for pages: higher ones take longer and gain little
 PIECE = 100_000  # bytes of a page that are compressed in one go: a few milliseconds
 FIXED = ("vendor/pyodide",)  # it loads its own files, by their names, from one folder
 REFERENCE = re.compile(r"""(?<=["'(])\.{1,2}/[\w./-]+\.\w+(?=["')?#])""")
-# What is nothing to a browser: comments, and the spaces that lay the source out. The lines of a script stay, with their
-# numbers, and so does a comment that may be the end of a string. No string of a script may go over several lines.
-IDLE_IN_SCRIPT = re.compile(r"""^ *//.*|^ +|(?<=[;{,]) // (?:[^"'`\n]|\b'\b)*$""", re.MULTILINE)
-IDLE_IN_SHEET = re.compile(r"""/\*.*?\*/\s*|("[^"\n]*"|'[^'\n]*')|(?<=[{};:,])\s+|;?\s+(?=[{}])""", re.DOTALL)
+# What is nothing to a browser: comments, and the spaces that lay the source out. A comment that may be the end of a
+# string stays. No string of a script may go over several lines.
+IDLE_IN_SCRIPT = re.compile(r"""^ *(?://.*)?\n|^ +|(?<=[;{,]) // (?:[^"'`\n]|\b'\b)*$""", re.MULTILINE)
+# Spaces beside signs, too; but a line with a template or a slash, which may begin a pattern, stays as it is.
+BESIDE_SIGNS = re.compile(r"""(^.*[`/\\].*|"[^"\n]*"|'[^'\n]*')| (?=[=(){}?:&|<>])|(?<=[=(){}:&|>,;]) """, re.MULTILINE)
+IDLE_IN_SHEET = re.compile(
+    r"""/\*.*?\*/\s*|("[^"\n]*"|'[^'\n]*')|(?<=[{};:,>])\s+|;?\s+(?=[{}])| (?=>)|(?<= )0(?=\.\d)""", re.DOTALL
+)
 TYPES = MimeTypes()  # Python's own table: a machine's can say that .js is text/plain
 TYPES.add_type("text/javascript", ".js")
 TYPES.add_type("text/javascript", ".mjs")
@@ -112,9 +116,7 @@ def load(folder: Path) -> dict[str, Asset]:
                     address = posixpath.relpath(add(target, *users, name).address, posixpath.dirname(name) or ".")
                     return address if address.startswith("../") else f"./{address}"
 
-                text = body.decode()
-                said = IDLE_IN_SHEET.sub(r"\1", text) if name.endswith(".css") else IDLE_IN_SCRIPT.sub("", text)
-                body = REFERENCE.sub(hashed, said).encode()
+                body = REFERENCE.sub(hashed, _short(name, body.decode())).encode()
             folder_digest = next((digest for top, digest in fixed.items() if name.startswith(f"{top}/")), "")
             forms = tuple(compressed.get(name + ending) for ending in FORMS.values())
             assets[name] = _asset(name, body, folder_digest, forms)
@@ -123,6 +125,12 @@ def load(folder: Path) -> dict[str, Asset]:
     for name in sources:
         add(name)
     return assets
+
+
+def _short(name: str, source: str) -> str:
+    if name.endswith(".css"):
+        return IDLE_IN_SHEET.sub(r"\1", source)
+    return BESIDE_SIGNS.sub(r"\1", IDLE_IN_SCRIPT.sub("", source))
 
 
 @cache  # many applications in one process, as in tests, compress a file once

@@ -254,11 +254,18 @@ def test_the_same_text_is_gzipped_to_the_same_bytes(client):
 @pytest.mark.parametrize(
     ("name", "source", "sent"),
     [
-        ("a.js", '// why\nif (a) { // so\n  b("http://c"); // too\n}', '\nif (a) {\nb("http://c");\n}'),
+        ("a.js", '// why\nif (a) { // so\n  b("http://c"); // too\n}', 'if(a){\nb("http://c");\n}'),
+        ("a.js", "const a = b ? 'c = d' : e(\"it's (f)\", g - -1);", "const a=b? 'c = d':e(\"it's (f)\",g - -1);"),
+        ("a.js", "a = /^id: (b)/;\nc = `d, ${e}`;", "a = /^id: (b)/;\nc = `d, ${e}`;"),
         ("a.js", 'say("a, // b");', 'say("a, // b");'),
         ("a.js", "say('a, // b');", "say('a, // b');"),
         ("a.js", "say(`a, // b`);", "say(`a, // b`);"),
         ("a.css", "/* it's so */\na :is(b, c) {\n  top: calc(1px + 2%);\n}\n", "a :is(b,c){top:calc(1px + 2%)}"),
+        (
+            "a.css",
+            "a > b { top: 0.5em; left: 10.5em; > c { inset: 0 0.25em; } }",
+            "a>b{top:.5em;left:10.5em;>c{inset:0 .25em}}",
+        ),
         ("a.css", 'a { content: "b, /* c */ }"; }', 'a{content:"b, /* c */ }"}'),
     ],
 )
