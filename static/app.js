@@ -1,7 +1,6 @@
 // What makes the pages smooth. Every page works without this file: links and forms do the same by reloading.
 
-import "./class-back.js";
-import "./moves.js";
+import { arrive } from "./moves.js";
 import "./progress.js";
 
 const $ = (selector) => document.querySelector(selector);
@@ -63,7 +62,7 @@ export function go(address, { move = 0, toggle = false, by = "hand", lab = false
   // Of a step that is looked at in the same way only what differs from the one that is shown need come.
   const same = !lab && !$(".tape") && looks(asked) === looks(moment().dataset.address);
   return htmx.ajax("GET", asked, {
-    source: $("#run"), target: $(part), select: part, swap: "outerMorph swapEmpty:false", [push ? "push" : "replace"]: "true",
+    source: $("#run"), target: $(part), select: part, swap: "outerMorph swapEmpty:false", [push ? "push" : "replace"]: String(push || !same || !move), // a move gets the address of its step
     headers: same && !whole ? { [SHOWN]: step } : {},
   });
 }
@@ -186,6 +185,7 @@ document.addEventListener("htmx:after:swap", ({ detail: { ctx } }) => {
     scrollTo(0, 0);
     $("#main").focus({ preventScroll: true });
   }
+  equip();
   if (!now) return;
   // The form lies over the run, and closes with it: whoever pressed its button hears that there is a new one.
   if (ctx?.sourceElement?.closest("#parameters")) {
@@ -204,7 +204,6 @@ document.addEventListener("htmx:after:swap", ({ detail: { ctx } }) => {
     else for (const option of control.options) option.selected = option.defaultSelected;
   }
   document.title = now.dataset.title;
-  equip();
   if (ctx?.request) reached(); // and not a step that was known already
   listen();
   // The address names the step that is shown, and not the way to it.
@@ -220,6 +219,7 @@ document.addEventListener("htmx:after:swap", ({ detail: { ctx } }) => {
 // measurement after a move would lay out the page anew.
 const ACTING = ".line.acts, .job.touched, tr.touched, #log li:last-child, #effects li:last-child";
 export function keepInView(step = moment()?.dataset.step) {
+  arrive();
   const acting = new Map(); // in each box that scrolls
   const latest = markLatest(step);
   for (const one of [...document.querySelectorAll(`.moment :is(${ACTING})`), ...latest.filter((row) => !isHeld(row))]) {
@@ -286,9 +286,11 @@ function way(box, all) {
 function equip() {
   // Keys are told to whoever does not see the titles.
   for (const one of document.querySelectorAll("[data-key]")) one.ariaKeyShortcuts = one.dataset.key.replace(/^[A-Z]$/, "Shift+$&");
-  for (const head of document.querySelectorAll(".quote:has(.line) figcaption:not(:has(.copies))")) {
+  for (const { parentElement: listing } of document.querySelectorAll("pre:not(.diff) > code")) {
+    const head = listing.previousElementSibling;
+    if (head?.matches(".copies, figcaption:has(.copies)")) continue;
     const button = Object.assign(document.createElement("button"), { className: "button quiet copies", title: "Copy this code", textContent: "Copy" });
-    head.append(button);
+    head?.matches("figcaption") ? head.append(button) : listing.before(button);
   }
 }
 const CLICKER = ["PageDown", "PageUp"]; // of a presenter's clicker, which knows nothing of where the focus is
@@ -380,10 +382,10 @@ document.addEventListener("click", async (event) => {
 document.addEventListener("click", async ({ target }) => {
   if (target.id === "keys-open") $("#keys").showModal();
   if (!target.matches(".copies")) return;
-  const code = target.closest("figure, .panel").querySelector("pre code");
+  const code = (target.closest("figcaption") ?? target).nextElementSibling.firstElementChild;
   const lines = [...code.querySelectorAll(".line:not(.folded)")];
   try {
-    await navigator.clipboard.writeText(lines.map((line) => line.textContent.trimEnd() + "\n").join(""));
+    await navigator.clipboard.writeText(lines.map((line) => line.textContent.trimEnd() + "\n").join("") || code.textContent);
     target.textContent = "Copied";
   } catch { // there is none on plain http
     getSelection().selectAllChildren(code);
@@ -480,11 +482,6 @@ document.addEventListener("htmx:before:history:update", (event) => {
 equip();
 keepInView();
 addEventListener("resize", () => moment() && keepInView());
+document.addEventListener("change", ({ target }) => target.matches("#caller, #whole") && keepInView());
 listen();
-
-// On the way through a quiz the keyboard goes on at the question or at the score, past the links above it.
-const ahead = $(".quiz-answer") ? $("#ask") : $(".score");
-if (ahead && document.referrer.startsWith(`${location.origin}${ROOT}/quiz`)) {
-  ahead.tabIndex = -1;
-  ahead.focus({ preventScroll: true });
-}
+if (kept("class") && $("header.site")) import("./class-back.js");

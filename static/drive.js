@@ -7,6 +7,7 @@ import { isLed, tell } from "./progress.js";
 const EVERY = "queue-lab:every"; // whether the reader wants all buttons
 const waiting = [];
 let busy = false;
+let open = []; // what is unfolded, while the answer to a press is on its way
 
 async function press(id) {
   waiting.push(id);
@@ -49,13 +50,13 @@ async function follow(control) {
     : control.getAttribute("href");
   const lab = document.getElementById("lab");
   const chosen = control.closest(".goal-more"); // whoever has chosen in there is done with it
-  const open = [...lab.querySelectorAll("details[id][open]")].filter((one) => !chosen?.contains(one)).map((one) => one.id);
+  open = [...lab.querySelectorAll("details[id][open]")].filter((one) => !chosen?.contains(one)).map((one) => one.id);
   const { every } = control.dataset; // of this press: the answer changes the control
   leave(address, control.matches("#drive *, .goal details *, #d-other") ? "button" : "hand");
   // What the text has asked for a moment ago must not come after it.
   giveUp();
   await htmx.ajax("GET", address, { source: lab, target: lab, select: "#lab", swap: "outerMorph", push: "true" });
-  for (const id of open) document.getElementById(id)?.setAttribute("open", "");
+  open = [];
   if (chosen) document.getElementById("goal").focus({ preventScroll: true });
   if (every) keep(EVERY, every === "0" ? "yes" : "");
 }
@@ -118,6 +119,7 @@ function follows() {
 }
 
 document.addEventListener("htmx:after:swap", () => {
+  for (const id of open) document.getElementById(id)?.setAttribute("open", "");
   if (document.getElementById("drive")) follows();
   if (held && document.activeElement === document.body) document.getElementById(held)?.focus();
   const titles = tellGoals();

@@ -3,19 +3,19 @@
 // brackets at once, all else one by one.
 
 import { keepInView, markLatest } from "./app.js";
+import { arrive } from "./moves.js";
 
 const LEAST = {
   now: [".joined"],
-  board: [".lane .more", [".several .lane.empty"], ".job:not(.touched) :is(.type, .error)", ".done .job:not(.touched)", ".job:not(.touched)", ".job .error", ".job .type", ".job .attempt"],
+  board: [".lane .more", [".several .lane.empty"], ".job:not(.touched) :is(.type, .error)", ".done .job:not(.touched)", ".job:not(.touched)", ".job .error", ".job .type", ".job .attempt", ".lane.empty"],
   picture: ["#legend", "[data-row=leased], [data-row=done]", ".of-job:not([data-touched])", ".picture-row:not([data-touched], [data-row=attempts])"],
   tables: ["tbody tr:not(.touched, :last-child)", "tbody:has(.touched) tr:not(.touched)"],
   effects: ["li:not(:last-child)"],
   printed: ["li:not(.current)"],
 };
 const SMALLEST_PART = 7; // of a page without a run
-const SMALLEST = 4; // of the sizes in app.css that `data-fit` names: a style of its own would be refused when htmx copies it
+const SMALLEST = 4; // of the sizes in present.css that `data-fit` names: a style of its own would be refused when htmx copies it
 const sizes = new Map();
-let narrow = null;
 const wide = (box) => box.scrollWidth > box.clientWidth + 1;
 const tight = (box) => wide(box) || box.scrollHeight > box.clientHeight + 1;
 
@@ -23,11 +23,10 @@ const tight = (box) => wide(box) || box.scrollHeight > box.clientHeight + 1;
 export function fit() {
   const part = document.querySelector(".part");
   if (part) return fitPart(part);
+  arrive();
   markLatest();
-  // In a window as narrow as a phone the panels lie one below the other, and scroll.
-  narrow ??= getComputedStyle(document.querySelector(".panels")).display === "flex";
-  for (const name in narrow ? {} : LEAST) fitPanel(document.getElementById(name), LEAST[name]);
-  if (!narrow) shareRoom(document.getElementById("printed"), document.getElementById("effects"));
+  for (const name in LEAST) fitPanel(document.getElementById(name), LEAST[name]);
+  shareRoom(document.getElementById("printed"), document.getElementById("effects"));
   keepInView();
   document.querySelectorAll(".moment .source").forEach(wholeLines);
 }
@@ -65,7 +64,6 @@ function count(panel) {
 // The same for another window, run or size of letters
 export function refit() {
   sizes.clear();
-  narrow = null;
   fit();
 }
 addEventListener("resize", refit);

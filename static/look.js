@@ -1,6 +1,8 @@
 // A run of another chapter, over the text that speaks of it. The browser's way back closes it, as Escape and the button do,
 // and the text is where it was.
 
+import "./over.js";
+
 export function show(link) {
   if (document.getElementById("look")) return; // pressed twice
   const dialog = Object.assign(document.createElement("dialog"), { id: "look" });

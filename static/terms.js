@@ -1,5 +1,7 @@
 // What the glossary says of a term, in place.
 
+import "./over.js";
+
 const ROOT = document.documentElement.dataset.root;
 let entries; // the page of the glossary, fetched once
 let box;

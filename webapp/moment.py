@@ -123,7 +123,7 @@ def panels(here: Asked, asks: "Sequence[Item]" = ()) -> dict[str, Panel]:
         life = lifecycle.life(recording, main, state)
         add("life", life, life=life)
     seen, path = listings(here), " → ".join(_path(main))
-    if here.view == "present" or here.section.controls:  # there is room for one: that in which a line acts
+    if here.view == "present":  # there is room for one: that in which a line acts
         seen = [one for one in seen if one.current][:1] or seen[:1]
     shows = tuple((one.name, one.file, one.current, one.calling) for one in seen)
     add("listings", (shows, path), listings=seen, path=path)

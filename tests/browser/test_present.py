@@ -52,7 +52,7 @@ WRONG = """async () => {
 )
 def test_a_large_run_is_shown_in_whole_things_for_the_last_row(open_page, run) -> None:
     page = open_page(f"{run}&view=present")
-    for width, height in ((2560, 1440), (1024, 768), (1024, 635), (1280, 587)):
+    for width, height in ((2560, 1440), (1024, 768), (1024, 635), (1280, 587), (768, 1024), (390, 844)):
         page.set_viewport_size({"width": width, "height": height})
         assert page.evaluate(WRONG) == [], (width, height)
     for panel in page.locator(".table:has(th.left-out)").all():
@@ -300,19 +300,37 @@ SCROLLED = """async (sign) => {
     dispatchEvent(new Event("resize"));
     const shown = document.querySelector(".part"), all = (what) => [...shown.querySelectorAll(what)];
     const scrolls = (one) => one.scrollHeight > one.clientHeight + 1 || one.scrollWidth > one.clientWidth + 1;
-    if ([shown, ...all("pre")].some(scrolls)) wrong.push(address);
+    if (all("pre").some(scrolls) || shown.scrollWidth > shown.clientWidth + 1) wrong.push(`${address} is cut`);
+    if (scrolls(shown) && innerWidth > innerHeight) wrong.push(address); // upright, a clicker reads on
     if (smallest(all("p, li")) < 0.0219 || smallest(all(".line")) < 0.0179) wrong.push(`${address} is small`);
   }
   return [families.length, wrong];
 }"""
 
 
+@on_each_screen(always="laptop phone")
 def test_each_question_of_the_quiz_is_seen_whole_from_the_last_row(open_page) -> None:
     page = open_page("/quiz?view=present&part=oldest-job.1")
 
     assert page.evaluate(SCROLLED, ".") == [len(quiz.families()), []]
 
 
+def test_a_clicker_reads_a_long_part_to_its_end_before_it_goes_on(open_page) -> None:
+    page = open_page("/practice/full-jitter?view=present", viewport={"width": 390, "height": 844})
+    part, rest = page.locator(".part"), "one => one.scrollHeight - one.clientHeight - one.scrollTop"
+    while part.evaluate(rest) <= 2:
+        words = part.text_content()
+        page.keyboard.press("PageDown")
+        expect(part).not_to_have_text(words)
+    words = part.text_content()
+    while (left := part.evaluate(rest)) > 2:
+        page.keyboard.press("PageDown")
+        assert part.evaluate(rest) < left
+
+    assert words == part.text_content()
+
+
+@on_each_screen()
 def test_the_comparison_of_real_queues_is_read_from_the_last_row_question_after_question(open_page) -> None:
     page = open_page("/in-your-stack?about=order&with=celery&with=sqs")
     page.keyboard.press("p")
@@ -371,8 +389,7 @@ def test_title_and_clock_share_a_line_and_all_effects_are_shown_in_large_type(op
         effects.last.scroll_into_view_if_needed()
     for effect in effects.all():
         expect(effect).to_be_in_viewport(ratio=0.95)
-    # An upright window is no projector's: there the width is the limit.
-    least = min(0.0219 * screen.window["height"], 0.0199 * screen.window["width"])
+    least = 0.0219 * screen.window["height"]
     smallest = "(all, part) => Math.min(...all.map((one) => parseFloat(getComputedStyle(one, part).fontSize)))"
     assert least <= page.locator(".sentence, .job, .line, #log li, #effects li").evaluate_all(smallest)
     assert least * 1.8 / 2.2 <= page.locator(".line").evaluate_all(smallest, "::before")

@@ -41,6 +41,20 @@ def test_quoted_code_can_be_copied_as_it_is(open_page) -> None:
     assert "lab.watch_clock(ManualClock())" in page.evaluate("() => navigator.clipboard.readText()")
 
 
+def test_so_can_code_that_has_no_caption(open_page) -> None:
+    page = open_page("/outbox?open=1", permissions=["clipboard-read", "clipboard-write"])
+    page.locator(".copies:has(+ .plain:has-text('SKIP LOCKED'))").click()
+    expect(page.get_by_role("button", name="Copied")).to_be_visible()
+    assert "SKIP LOCKED" in page.evaluate("() => navigator.clipboard.readText()")
+
+    page.keyboard.press("ArrowRight")
+    expect(page.locator("#transport")).to_have_attribute("data-step", "2")
+    for path in ("", "/testing", "/practice/full-jitter"):
+        if path:
+            page.goto(path)
+        assert 0 < page.locator("pre:not(.diff) > code").count() == page.locator(".copies").count(), path
+
+
 def test_keys_are_listed_by_a_button_and_told_with_what_they_press(open_page) -> None:
     page = open_page("/retries")
     expect(page.locator("#t-next")).to_have_attribute("aria-keyshortcuts", "ArrowRight PageDown Space")

@@ -7,8 +7,11 @@ import signal
 import pytest
 from playwright.sync_api import Page, Route, expect
 from screens import on_each_screen
+from shapes import new_shapes
 
 from lessons import contents
+from webapp import create_app
+from webapp.moment import PARTIAL, as_event
 
 SPEED = "pace=150"
 
@@ -712,14 +715,17 @@ def test_first_connection_that_fails_is_tried_again(open_page) -> None:
     assert len(refused) == 1
 
 
-# Steps through a run by the events of its stream, and looks after each step, up to `count` of them. What moves, lies
-# outside of its room, is cut where it must not be, or is not where the eye looks for it, is told.
-LOOK = """async ({ count, each = 1 }) => {
+# Steps through a run by the events of its stream, and looks after each step, up to `count` of them, or `only` at some.
+# What moves, lies outside of its room, is cut where it must not be, or is not where the eye looks for it, is told.
+# Where the panels may `scroll` as one, their room goes on below the window.
+LOOK = """async ({ count = 1, only = [transport.dataset.step], scroll = false }) => {
   const told = new Set(), places = {};
   const inside = (one, box) => one.top >= box.top - 2 && one.bottom <= box.bottom + 2 && one.left >= box.left - 2;
   const look = (step) => {
     const stage = lab.getBoundingClientRect();
     if (!inside(stage, { top: 0, bottom: innerHeight, left: 0 })) told.add("the stage is not in the window");
+    const panels = moment.querySelector(".panels"), below = scroll ? panels.scrollHeight - panels.clientHeight : 0;
+    stage.height += below;
     for (const part of moment.querySelectorAll(".panel, .narration, .source, #transport .button")) {
       const rect = part.getBoundingClientRect();
       const name = part.id || part.getAttribute("aria-labelledby") || part.className;
@@ -734,7 +740,7 @@ LOOK = """async ({ count, each = 1 }) => {
       if (!one.getClientRects().length) continue;
       const box = one.closest(".scroll, .source, .panel, .narration").getBoundingClientRect();
       const rect = one.getBoundingClientRect();
-      const seen = Math.min(rect.bottom, box.bottom, innerHeight) - Math.max(rect.top, box.top);
+      const seen = Math.min(rect.bottom, box.bottom, innerHeight + below) - Math.max(rect.top, box.top);
       if (seen < Math.min(14, rect.height * 0.8)) told.add(`step ${step}: ${one.className || one.id} is out of sight`);
     }
     if (document.documentElement.scrollWidth > innerWidth) told.add("wider than the window");
@@ -784,9 +790,10 @@ LOOK = """async ({ count, each = 1 }) => {
       if (end > edge) told.add(`step ${step}: "${until.textContent}" is cut`);
     }
   };
-  const begun = async () => {
+  const begun = async (step) => {
     const address = new URL(run.dataset.stream, location.href);
-    const wanted = { still: 1, each, from: 0, step: transport.dataset.step }; // from 0 the first one has all panels
+    const wanted = { still: 1, each: 1, from: 0, step }; // from 0 the first one has all panels
+    if (count === 1) wanted.to = step;
     for (const [name, value] of Object.entries(wanted)) address.searchParams.set(name, value);
     const reader = (await fetch(address)).body.pipeThrough(new TextDecoderStream()).getReader();
     const parts = [""];
@@ -798,7 +805,10 @@ LOOK = """async ({ count, each = 1 }) => {
     reader.cancel();
     return parts.slice(0, count).filter((one) => one.startsWith("id: "));
   };
-  window.events ??= await begun();
+  if (!window.events) {
+    window.events = [];
+    for (const step of only) events.push(...await begun(step));
+  }
   await new Promise(requestAnimationFrame); // the window may have another size than just now
   look(transport.dataset.step);
   for (const event of events) {
@@ -815,6 +825,7 @@ LOOK = """async ({ count, each = 1 }) => {
 # Of the presenter view's windows the shape counts most: its type grows with them.
 PRESENTED = ((1280, 720), (1024, 768), (1280, 587))
 ALSO_PRESENTED = ((1920, 1080), (1920, 947), (1024, 635))
+UPRIGHT = ((768, 1024), (390, 844))
 
 
 @pytest.mark.parametrize("slug", [section.slug for section in contents.sections()])
@@ -827,10 +838,28 @@ def test_nothing_moves_or_is_cut_while_one_steps(open_page, slug) -> None:
 
             steps, told = page.evaluate(LOOK, {"count": 60})
             assert (steps > 5, told) == (True, []), (slug, view, width, height)
-        for width, height in ((768, 1024), (390, 844)) if view == "page" else ():  # where panels scroll
+        for width, height in UPRIGHT if view == "page" else ():  # where panels scroll
             page.set_viewport_size({"width": width, "height": height})
             _, told = page.evaluate(LOOK, {"count": 60})
             assert [] == [one for one in told if one.endswith(("moves", "strip"))], (slug, width)
+
+
+@pytest.mark.parametrize(
+    "slug",
+    [
+        pytest.param(one.slug, marks=() if one.slug in ("outbox", "fan-out") else pytest.mark.thorough)
+        for one in contents.sections()
+    ],
+)
+def test_nor_in_an_upright_presenter_view(open_page, slug) -> None:
+    page = open_page(f"/{slug}?step=1&view=present", reduced_motion="reduce")
+    told = {}
+    for width, height in UPRIGHT:
+        page.set_viewport_size({"width": width, "height": height})
+        steps, told[width] = page.evaluate(LOOK, {"count": 200, "scroll": width < 768})
+        assert steps > 5
+
+    assert {} == {width: faults[:4] for width, faults in told.items() if faults}
 
 
 def test_the_whole_stage_has_the_rows_for_which_the_strip_has_no_room(open_page) -> None:
@@ -886,19 +915,41 @@ ONCE_CUT = (
 @pytest.mark.parametrize(
     "run", [*ONCE_CUT, *(pytest.param(run, marks=pytest.mark.thorough) for run in linked_runs() if run not in ONCE_CUT)]
 )
-def test_nor_in_the_presenter_view_of_the_runs_that_pages_link_to(open_page, pytestconfig, run) -> None:
-    """At every step; of a crowd with its thousands, at those to which a clicker leads."""
+def test_nor_in_the_presenter_view_of_the_runs_that_pages_link_to(open_page, pytestconfig, tmp_path, run) -> None:
+    """At every step; of a crowd's thousands, at each that does not look like an earlier one with other digits."""
     page = open_page("/healthz", reduced_motion="reduce")
     page.goto(run, timeout=120_000)
     steps = int(page.locator("#transport").get_attribute("data-total"))
     page.goto(f"{run}&view=present")
-    told = {}
+    which, told = {"count": steps + 1}, {}
+    if steps > 1500:
+        client = create_app({"DATABASE": tmp_path}).test_client()
+        with client.get(f"{run.replace('?', '/stream?')}&view=present&still=1&each=1&from=0") as stream:
+            shapes = dict(new_shapes(stream.response))
+        assert steps == len(shapes)
+        which = {"only": [step for step, is_new in shapes.items() if is_new]}
+        steps = len(which["only"])
     for width, height in PRESENTED + ALSO_PRESENTED * pytestconfig.getoption("thorough"):
         page.set_viewport_size({"width": width, "height": height})
-        seen, told[width, height] = page.evaluate(LOOK, {"count": steps + 1, "each": int(steps <= 1500)})
-        assert seen >= (steps if steps <= 1500 else 5)
+        seen, told[width, height] = page.evaluate(LOOK, which)
+        assert seen >= steps
 
     assert {} == {size: faults[:4] for size, faults in told.items() if faults}
+
+
+def test_a_step_has_a_new_shape_by_longer_numbers_other_words_or_another_neighbour_in_its_room() -> None:
+    steps = [
+        ("printed", "job-1", True),
+        ("printed", "job-2", False),
+        ("printed", "job-10", True),
+        ("effects", "sent", True),
+        ("printed", "job-3", True),
+        ("printed", "job-11", False),
+        ("transport", "Pause", False),
+    ]
+    events = (as_event(nth, PARTIAL.format(panel, text)) for nth, (panel, text, _) in enumerate(steps))
+
+    assert [is_new for *_, is_new in steps] == [is_new for _, is_new in new_shapes(events)]
 
 
 @pytest.mark.parametrize(

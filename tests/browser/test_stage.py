@@ -144,3 +144,23 @@ def test_no_room_is_kept_for_what_is_to_come_and_no_band_is_blank_below_the_sent
 
     assert rooms[0] == rooms[1]
     assert page.locator(".panels").bounding_box()["y"] - sentence.bounding_box()["y"] < 4 * line
+
+
+@on_each_screen(*WAYS)
+@pytest.mark.parametrize("moment", ["/job-queue?ops=enqueue+claim.A", "/outbox?step=30"])
+def test_where_one_listing_has_room_the_program_comes_when_it_is_asked_for(open_page, screen, moment) -> None:
+    page = open_page(moment)
+    screen.unfold(page)
+    shown, program = page.locator("#listings h2:visible"), page.get_by_role("checkbox", name="Program")
+    expect(shown).to_contain_text("Inside")
+    screen.press(program)
+    expect(shown).to_contain_text("The program")
+    if screen.js:
+        page.locator("#listings").scroll_into_view_if_needed()
+        expect(page.locator("#listings .line.acts:visible")).to_be_in_viewport()
+        sentence = page.locator(".sentence").inner_text()
+        page.keyboard.press("ArrowLeft")
+        expect(page.locator(".sentence")).not_to_have_text(sentence)
+        expect(shown).to_contain_text("The program")
+    screen.press(program)
+    expect(shown).to_contain_text("Inside")

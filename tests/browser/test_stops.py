@@ -2,27 +2,15 @@
 
 import re
 
-from places import BEGINS_IN_VIEW
+from places import ARRIVED, BEGINS_IN_VIEW, SHIFTS
 from playwright.sync_api import Page, expect
 from screens import CALM, KEYBOARD, NO_SCRIPT, SIZES, on_each_screen
 
-# What moved by itself, whoever pressed a key just before: all but what a panel or the clock's line shows, and a
-# question, which is as high as it needs.
-SHIFTS = """() => {
-  window.shifts = [];
-  new PerformanceObserver((list) => {
-    for (const { sources } of list.getEntries()) for (const { node, previousRect: was, currentRect: is } of sources) {
-      const one = node?.nodeType === 3 ? node.parentElement : node;
-      if (!one || one.closest(".panel > *, .clock, .ask")) continue;
-      shifts.push(`${one.id || one.className || one.outerHTML} by ${is.x - was.x}, ${is.y - was.y}`);
-    }
-  }).observe({ type: "layout-shift" });
-}"""
 # Frames are counted: on a busy machine time passes though no scrolling is drawn.
 STILL = """async () => {
   for (let frames = 0, from = scrollY; frames < 12; frames++) {
     await new Promise(requestAnimationFrame);
-    if (from !== scrollY) [frames, from] = [0, scrollY];
+    if (from !== scrollY || document.getAnimations().length) [frames, from] = [0, scrollY];
   }
   return scrollY;
 }"""
@@ -52,6 +40,7 @@ def at(page: Page, address: str, marked: str | None) -> None:
         moment = address.removeprefix("/outbox")
         expect(page.locator(f"#{marked}.at [aria-current=true]")).to_have_attribute("href", f"{moment}#{marked}")
     expect(page.locator(".stop.at")).to_have_count(1 if marked else 0)
+    page.evaluate(ARRIVED)
 
 
 def begins_in_view(page: Page, words: str) -> None:
@@ -164,11 +153,9 @@ def test_a_job_moves_from_lane_to_lane_unless_a_key_is_held(open_page, screen) -
     page.evaluate(MOVES)
     page.keyboard.press("ArrowRight")
     page.keyboard.press("ArrowRight")
-    page.wait_for_function("() => moves.length")
-    [(job, duration_ms), *_] = page.evaluate("moves")
+    page.wait_for_function("() => moves.some(([job]) => job === 'job-1')")
 
-    assert "job-1" == job
-    assert duration_ms <= 250
+    assert max(duration_ms for _, duration_ms in page.evaluate("moves")) <= 250
 
     page.keyboard.down("ArrowRight")  # the first press is one like others
     page.keyboard.down("ArrowRight")

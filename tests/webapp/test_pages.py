@@ -565,8 +565,7 @@ def test_the_marked_line_is_the_line_that_did_it(run, page, told):
         ]
         text = (excerpts.LESSONS / file).read_text().splitlines()[int(line) - 1].strip()
 
-        last = file if run.section.controls else run.section.program  # beside buttons there is room for one
-        assert last == listings[-1].one("h2").one("small").text
+        assert run.section.program == listings[-1].one("h2").one("small").text
         assert [(file, int(line), text)] == marked
 
 
@@ -582,8 +581,7 @@ def test_the_lines_that_led_there_are_marked_too(run, page, told):
         }
 
         assert leading <= calls
-        if not run.section.controls:
-            assert bool(leading) == (len(listings) > 1 or step["calls"][-1] != step["calls"][0])
+        assert bool(leading) == (len(listings) > 1 or step["calls"][-1] != step["calls"][0])
 
 
 def test_the_narration_is_spoken_unless_the_run_plays(section, page):
