@@ -391,6 +391,7 @@ document.addEventListener("click", async ({ target }) => {
     getSelection().selectAllChildren(code);
     target.textContent = "Selected: press Ctrl+C";
   }
+  target.onblur = () => (target.textContent = "Copy");
 });
 
 // Who has asked for whole runs gets them on the next page, too, where nothing is asked that they would answer.

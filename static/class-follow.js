@@ -14,10 +14,13 @@ const SAYS = {
 
 function shown(id) {
   $("#class").dataset.seen = id;
-  const { step, title } = $("#position")?.dataset ?? {};
+  const { title } = $("#position")?.dataset ?? {};
   if (title) document.title = title;
-  keepInView(step);
 }
+// With the swap, and not after it: that would end what has just begun to glide.
+const showWhatActs = () => keepInView($("#position")?.dataset.step);
+document.addEventListener("htmx:after:swap", showWhatActs);
+showWhatActs();
 
 listen({
   address: () => `${room}/stream?seen=${$("#class").dataset.seen}`,

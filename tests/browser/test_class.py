@@ -80,6 +80,18 @@ def test_all_come_along_to_a_page_without_a_run_and_vote_there(taught: Class) ->
     expect(taught.driver.locator("#vote .answered")).to_have_text("1 answer")
 
 
+def test_a_follower_sees_a_job_glide_all_the_way_to_its_lane(taught: Class) -> None:
+    page = taught.join()
+    taught.present("/retries?step=2")
+    at_step(page, 2)
+    page.evaluate("""() => document.addEventListener("htmx:finally:swap", () => queueMicrotask(() => {
+      for (const one of document.getAnimations()) one.onfinish = () => (window.came ??= one.effect.target.dataset.job);
+    }))""")
+    taught.driver.keyboard.press("ArrowRight")
+
+    page.wait_for_function("() => window.came")
+
+
 def test_a_step_is_spoken_once(taught: Class) -> None:
     page = taught.join()
     taught.present("/retries?step=2")

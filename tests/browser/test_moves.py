@@ -30,7 +30,8 @@ WALK = """async (button) => {
   let presses = 0, glided = 0;
   for (; document.querySelector(button).ariaDisabled !== "true"; presses++) {
     const before = places();
-    await new Promise((swapped) => {
+    await new Promise((swapped, fail) => {
+      setTimeout(fail, presses < 100 ? 60_000 : 0, new Error("the walk comes to no end"));
       document.addEventListener("htmx:finally:swap", swapped, { once: true });
       document.querySelector(button).click();
     });

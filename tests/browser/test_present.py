@@ -328,6 +328,8 @@ def test_a_clicker_reads_a_long_part_to_its_end_before_it_goes_on(open_page) -> 
         assert part.evaluate(rest) < left
 
     assert words == part.text_content()
+    page.keyboard.press("PageDown")
+    expect(part).not_to_have_text(words)
 
 
 @on_each_screen()

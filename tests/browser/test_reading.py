@@ -38,6 +38,7 @@ def test_quoted_code_can_be_copied_as_it_is(open_page) -> None:
     assert page.evaluate("() => navigator.clipboard.readText()").startswith('class ManualClock:\n    """A clock')
     page.locator("#listings").get_by_role("button", name="Copy").last.click()  # all of it, with what is folded
     expect(page.locator("#listings").get_by_role("button", name="Copied")).to_be_visible()
+    expect(quote.get_by_role("button")).to_have_text("Copy")
     assert "lab.watch_clock(ManualClock())" in page.evaluate("() => navigator.clipboard.readText()")
 
 

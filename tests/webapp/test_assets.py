@@ -13,7 +13,7 @@ FILES = {
     "app.js": 'import { a } from "./keys.js";\nexport * from "./deep/more.mjs";\nimport "./vendor/ed/ed.js";',
     "deep/more.mjs": 'export const lazy = () => import("../keys.js");',
     "img/dots.svg": '<svg xmlns="http://www.w3.org/2000/svg"/>',
-    "keys.js": f'export const keys = "{LONG}";',
+    "keys.js": f'export const keys="{LONG}";',
     "run.wasm": "\0asm",
     "vendor/ed/ed.js": 'import "./not-here.js";',
     "vendor/.stamp": "x",
