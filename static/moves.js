@@ -13,7 +13,7 @@ let held = false;
 for (const kind of ["keydown", "keyup"]) addEventListener(kind, ({ repeat }) => (held = repeat), true);
 
 // Other words take the place of the old ones: htmx would make the lines of one function into those of another, piece by piece.
-const words = (one) => one.textContent + [...one.querySelectorAll(".aside")].map((line) => line.dataset.line); // a line that stands aside is not shown
+const words = (one) => one.textContent + [...one.querySelectorAll(".aside, .beyond")].map((line) => line.dataset.line); // and which lines are not shown
 htmx.registerExtension("words", {
   htmx_before_morph_node(_, { oldNode, newNode }) {
     if (oldNode.matches(WORDS) && words(oldNode) !== words(newNode) && !oldNode.querySelector("[id], :focus")) oldNode.replaceChildren();

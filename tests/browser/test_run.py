@@ -797,13 +797,13 @@ LOOK = """async ({ count = 1, only = [transport.dataset.step], scroll = false })
     for (const [name, value] of Object.entries(wanted)) address.searchParams.set(name, value);
     const reader = (await fetch(address)).body.pipeThrough(new TextDecoderStream()).getReader();
     const parts = [""];
-    while (parts.length <= count) {
+    while (parts.length <= count + 1) {
       const { done, value } = await reader.read();
       if (done) break;
       parts.push(...(parts.pop() + value).split("\\n\\n"));
     }
     reader.cancel();
-    return parts.slice(0, count).filter((one) => one.startsWith("id: "));
+    return parts.slice(0, count + 1).filter((one) => one.startsWith("id: ")); // the first one only opens the stream
   };
   if (!window.events) {
     window.events = [];
