@@ -92,6 +92,14 @@ def test_a_follower_sees_a_job_glide_all_the_way_to_its_lane(taught: Class) -> N
     page.wait_for_function("() => window.came")
 
 
+def test_a_follower_has_the_newest_printed_line_in_view(taught: Class) -> None:
+    page = taught.join()
+    taught.present("/retries?step=26")
+    at_step(page, 26)
+
+    expect(page.locator("#log li").last).to_be_in_viewport()
+
+
 def test_a_step_is_spoken_once(taught: Class) -> None:
     page = taught.join()
     taught.present("/retries?step=2")

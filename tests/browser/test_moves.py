@@ -75,3 +75,15 @@ def test_both_measures_see_a_stage_that_jumps(open_page) -> None:
     shifts = " ".join(walk(open_page("/redelivery?open=1", reduced_motion="reduce"), "#t-next")["shifts"])
 
     assert "legend by 0, " in shifts and "job-1 jumps" in shifts
+
+
+def test_a_row_on_its_way_shows_nothing_of_the_time_to_come(open_page) -> None:
+    page = open_page("/outbox?step=33&open=1")
+    page.evaluate("""() => document.addEventListener("htmx:finally:swap", () => queueMicrotask(() => {
+      const rows = [...document.querySelectorAll(".picture-row")].filter((row) => row.getAnimations().length);
+      window.clips = rows.map((row) => getComputedStyle(row.querySelector(".bars")).clipPath);
+    }))""")
+    page.keyboard.press("ArrowRight")
+    clips = page.wait_for_function("() => window.clips").json_value()
+
+    assert clips and "none" not in clips

@@ -131,6 +131,7 @@ def test_a_term_explains_itself_in_place(open_page) -> None:
         read_at = page.evaluate("scrollY")
         term.press("Enter")
         expect(box).to_be_focused()
+        assert box.bounding_box()["width"] <= 384, "its styles have come with it"
         expect(box).to_be_in_viewport(ratio=1)
         expect(box).to_contain_text("The time for which a claimed job belongs to its worker")
         page.keyboard.press("Escape")
