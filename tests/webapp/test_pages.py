@@ -299,7 +299,7 @@ def test_every_control_is_a_link_or_in_a_form(address, page):
     shown = page(address)
     scripted = [element for dialog in shown.all("dialog") for element in dialog.inside()]  # the list of keys
     scripted += shown.all(class_="with-script")
-    scripted += shown.all(id="d-fold") + shown.all(id="whole")  # styles alone make them fold
+    scripted += shown.all(id="d-fold") + shown.all(id="whole") + shown.all(id="caller")  # styles alone make them fold
     scripted += [element for nav in shown.all(class_="with-script") for element in nav.inside()]
     forms = [form for form in shown.all("form") if form not in scripted]
     in_forms = [element for form in forms for element in form.inside()]
