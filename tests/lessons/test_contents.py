@@ -1,4 +1,5 @@
 import sys
+from functools import cache
 
 import pytest
 
@@ -32,6 +33,7 @@ def shelf(tmp_path, monkeypatch):
     monkeypatch.setattr(contents, "LESSONS", lessons)
     monkeypatch.setattr(excerpts, "LESSONS", lessons)
     monkeypatch.setattr(contents, "_package", "shelf")
+    monkeypatch.setattr(contents, "_found", cache(contents._found.__wrapped__))  # other tests hold the real chapters
     monkeypatch.syspath_prepend(tmp_path)
     (tmp_path / "shelf").symlink_to(lessons)
     excerpts.source.cache_clear()
@@ -43,7 +45,6 @@ def shelf(tmp_path, monkeypatch):
         contents._found.cache_clear()
 
     yield put
-    contents._found.cache_clear()
     excerpts.source.cache_clear()
     for name in [name for name in sys.modules if name.split(".")[0] == "shelf"]:
         del sys.modules[name]

@@ -46,6 +46,7 @@ def greenlets(monkeypatch):
     for module in (streams, moment):
         monkeypatch.setattr(module, "IN_TIME", 0)
     forget_all()
+    listing.lines.cache_clear()
 
 
 @pytest.fixture
