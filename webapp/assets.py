@@ -36,6 +36,7 @@ REFERENCE = re.compile(r"""(?<=["'(])\.{1,2}/[\w./-]+\.\w+(?=["')?#])""")
 IDLE_IN_SCRIPT = re.compile(r"""^ *(?://.*)?\n|^ +|(?<=[;{,]) // (?:[^"'`\n]|\b'\b)*$""", re.MULTILINE)
 # Spaces beside signs, too; but a line with a template or a slash, which may begin a pattern, stays as it is.
 BESIDE_SIGNS = re.compile(r"""(^.*[`/\\].*|"[^"\n]*"|'[^'\n]*')| (?=[=(){}?:&|<>])|(?<=[=(){}:&|>,;]) """, re.MULTILINE)
+LINE_ENDS = re.compile(r"^([^/\n]*[;{,])\n", re.MULTILINE)  # after a slash it may end a comment
 IDLE_IN_SHEET = re.compile(
     r"""/\*.*?\*/\s*|("[^"\n]*"|'[^'\n]*')|(?<=[{};:,>])\s+|;?\s+(?=[{}])| (?=>)|(?<= )0(?=\.\d)""", re.DOTALL
 )
@@ -130,7 +131,7 @@ def load(folder: Path) -> dict[str, Asset]:
 def _short(name: str, source: str) -> str:
     if name.endswith(".css"):
         return IDLE_IN_SHEET.sub(r"\1", source)
-    return BESIDE_SIGNS.sub(r"\1", IDLE_IN_SCRIPT.sub("", source))
+    return LINE_ENDS.sub(r"\1", BESIDE_SIGNS.sub(r"\1", IDLE_IN_SCRIPT.sub("", source)))
 
 
 @cache  # many applications in one process, as in tests, compress a file once

@@ -254,7 +254,7 @@ def test_the_same_text_is_gzipped_to_the_same_bytes(client):
 @pytest.mark.parametrize(
     ("name", "source", "sent"),
     [
-        ("a.js", '// why\nif (a) { // so\n  b("http://c"); // too\n}', 'if(a){\nb("http://c");\n}'),
+        ("a.js", '// why\nif (a) { // so\n  b("http://c"); // too\n}', 'if(a){b("http://c");\n}'),
         ("a.js", "const a = b ? 'c = d' : e(\"it's (f)\", g - -1);", "const a=b? 'c = d':e(\"it's (f)\",g - -1);"),
         ("a.js", "a = /^id: (b)/;\nc = `d, ${e}`;", "a = /^id: (b)/;\nc = `d, ${e}`;"),
         ("a.js", 'say("a, // b");', 'say("a, // b");'),

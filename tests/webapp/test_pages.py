@@ -724,7 +724,7 @@ def test_a_page_of_a_long_run_stays_small(page, client, follow):
 
 
 NEEDS = re.compile(r'<(?:link rel="(?:stylesheet|icon)"|script)[^>]*? (?:href|src)="([^"]+)"')
-IMPORTS = re.compile(r"""^import [^;]*?["']\./([^"']+)["']""", re.MULTILINE)
+IMPORTS = re.compile(r"""(?:^|;)import [^;]*?["']\./([^"']+)["']""", re.MULTILINE)
 MOST_BYTES = 60_000
 
 
