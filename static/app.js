@@ -340,8 +340,13 @@ document.addEventListener("click", (event) => {
   if (!link || event.button || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
   event.preventDefault();
   const shown = link.dataset.over ? import("./look.js") : import("./terms.js");
-  shown.then(({ show }) => show(link)).catch(() => location.assign(link.href));
+  shown.then(({ show }) => show(link)).catch(() => visit(link));
 });
+// What could not be shown in place has a page of its own. Without a server that would be the browser's, in place of the text.
+export async function visit(link) {
+  if (await isUp()) location.assign(link.href);
+  else say("The server does not answer. Please try again.");
+}
 // Reloaded with a run over the text: it is gone, and so is the way back from it. htmx hears of that once all is there.
 if (history.state?.over) addEventListener("DOMContentLoaded", () => {
   document.addEventListener("htmx:before:history:restore", (event) => event.preventDefault(), { once: true });
@@ -447,9 +452,9 @@ export function unreached(then = "") {
   lookingAgain ??= setInterval(lookAgain, 1500);
 }
 
+const isUp = () => fetch(`${ROOT}/healthz`, { cache: "no-store", signal: AbortSignal.timeout(5000) }).then(({ ok }) => ok, () => false);
 async function lookAgain() {
-  const answer = await fetch(`${ROOT}/healthz`, { cache: "no-store", signal: AbortSignal.timeout(5000) }).catch(() => null);
-  if (!answer?.ok || !lookingAgain) return;
+  if (!(await isUp()) || !lookingAgain) return;
   if (asked) go(asked, { lab: askedLab });
   else if (!$(".tape")) reached();
 }

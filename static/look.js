@@ -3,7 +3,10 @@
 
 import "./over.js";
 
-export function show(link) {
+export async function show(link) {
+  // A frame does not tell that it has failed.
+  const { ok, status } = await fetch(`${document.documentElement.dataset.root}/healthz`, { signal: AbortSignal.timeout(5000) });
+  if (!ok) throw new Error(status);
   if (document.getElementById("look")) return; // pressed twice
   const dialog = Object.assign(document.createElement("dialog"), { id: "look" });
   const name = Object.assign(document.createElement("h2"), { id: "h-look", textContent: link.dataset.over });

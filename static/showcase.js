@@ -1,6 +1,8 @@
 // The run of the start page plays where it stands. Each step is fetched when its time has come, and nothing before.
 // Without this file the button leads to the page of the run, which plays it.
 
+import { visit } from "./app.js";
+
 const figure = document.querySelector(".showcase");
 const button = figure.querySelector("#showcase-play");
 const [begins, STEP_MS] = [button.textContent, 700];
@@ -26,7 +28,7 @@ button.addEventListener("click", async (event) => {
   playing = !playing;
   if (!playing) return;
   button.textContent = "Stop";
-  await play().catch(() => location.assign(button.href)); // its own page says what is wrong
+  await play().catch(() => visit(button));
   playing = false;
   button.textContent = begins;
 });

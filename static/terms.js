@@ -5,6 +5,8 @@ import "./over.js";
 const ROOT = document.documentElement.dataset.root;
 let entries; // the page of the glossary, fetched once
 let box;
+let term; // the link that it explains
+let below;
 
 async function entry(name) {
   entries ??= fetch(`${ROOT}/glossary`).then(async (answer) => {
@@ -16,7 +18,7 @@ async function entry(name) {
 
 export async function show(link) {
   const found = await entry(link.hash.slice(1)).catch(() => (entries = null));
-  if (!found) return location.assign(link.href);
+  if (!found) throw new Error(`no entry for ${link.hash}`);
   box ??= document.body.appendChild(Object.assign(document.createElement("aside"), { id: "term", popover: "auto", tabIndex: -1 }));
   box.setAttribute("aria-label", found.querySelector("h2").textContent);
   box.replaceChildren(...[...found.children].filter((one) => !one.matches(".met")).map((one) => document.importNode(one, true)));
@@ -24,11 +26,20 @@ export async function show(link) {
   const more = Object.assign(document.createElement("a"), { href: link.href, textContent: "In the glossary" });
   box.append(Object.assign(document.createElement("p"), { className: "more" }));
   box.lastChild.append(more);
+  term = link;
+  term.focus({ preventScroll: true }); // a popover that closes gives the focus back to where it was
   box.showPopover();
-  const [at, size] = [link.getBoundingClientRect(), box.getBoundingClientRect()];
-  const below = at.bottom + 6 + size.height < innerHeight || at.top < size.height;
-  box.style.left = `${Math.max(8, Math.min(at.left, innerWidth - size.width - 8))}px`;
-  box.style.top = `${below ? at.bottom + 6 : at.top - size.height - 6}px`;
+  const at = term.getBoundingClientRect();
+  below = at.bottom + 6 + box.offsetHeight < innerHeight || at.top < box.offsetHeight;
+  place();
   box.focus();
-  box.addEventListener("toggle", ({ newState }) => newState === "closed" && link.focus({ preventScroll: true }), { once: true });
 }
+
+function place() {
+  if (!box?.matches(":popover-open")) return;
+  const at = term.getBoundingClientRect();
+  if (at.bottom <= 0 || at.top >= innerHeight) return box.hidePopover();
+  box.style.left = `${Math.max(8, Math.min(at.left, innerWidth - box.offsetWidth - 8))}px`;
+  box.style.top = `${below ? at.bottom + 6 : at.top - box.offsetHeight - 6}px`;
+}
+for (const kind of ["scroll", "resize"]) addEventListener(kind, place, true);

@@ -2,6 +2,7 @@
 
 import re
 
+import pytest
 from playwright.sync_api import expect
 from screens import on_each_screen
 
@@ -186,3 +187,72 @@ def test_without_javascript_a_term_is_a_link_to_the_glossary(open_page) -> None:
     page.locator(".prose a[href='/glossary#lease']").first.click()
 
     expect(page.locator("#lease")).to_be_in_viewport()
+
+
+@pytest.mark.parametrize(
+    ("path", "link", "shown", "used_before"),
+    [
+        ("/redelivery", ".prose a[href='/glossary#lease']", "#term, #lease", False),
+        ("/recap", "a[data-over]", "#look, #lab", False),
+        ("/recap", "a[data-over]", "#look", True),
+        ("/", "#showcase-play", "#showcase-play:text('Stop')", False),
+    ],
+)
+def test_what_opens_in_place_does_not_cost_the_page_while_the_server_is_away(open_page, path, link, shown, used_before):
+    page = open_page(path, errors=("ERR_INTERNET_DISCONNECTED",), reduced_motion="reduce")
+    if used_before:
+        page.locator(link).first.click()
+        page.get_by_role("button", name="Close").click()
+    page.context.set_offline(True)
+    page.locator(link).first.click()
+    expect(page.locator("#status")).to_contain_text("The server does not answer")
+    expect(page.locator(shown)).to_have_count(0)
+
+    page.context.set_offline(False)
+    page.locator(link).first.click()
+    expect(page.locator(shown)).to_be_visible()
+
+
+@on_each_screen()
+def test_what_explains_a_term_goes_with_it_and_closes_when_it_is_out_of_sight(open_page) -> None:
+    page = open_page("/redelivery?open=1", reduced_motion="reduce")
+    term, box = page.locator(".prose a[href='/glossary#lease']").first, page.locator("#term")
+    term.evaluate("one => scrollBy(0, one.getBoundingClientRect().top - 0.55 * innerHeight)")
+    term.click()
+    expect(box).to_be_focused()
+    top = box.bounding_box()["y"]
+    page.evaluate("scrollBy(0, 30)")
+    page.wait_for_function("top => Math.abs(term.getBoundingClientRect().top - top) < 1", arg=top - 30)
+    read_at = page.evaluate("scrollBy(0, innerHeight), scrollY")
+
+    expect(box).to_be_hidden()
+    assert read_at == page.evaluate("scrollY")
+
+
+@pytest.mark.parametrize("path", ["/redelivery", "/job-queue", "/outbox/edit"])
+def test_at_the_end_of_a_text_the_stage_is_where_it_was_and_covers_no_footer(open_page, path) -> None:
+    page = open_page(path, reduced_motion="reduce")
+    stage = page.locator("#lab").bounding_box()
+    page.evaluate("scrollTo(0, 1e6)")
+    footer = page.locator("footer.site").bounding_box()
+
+    assert stage == pytest.approx(page.locator("#lab").bounding_box(), abs=1)
+    assert footer["x"] + footer["width"] <= stage["x"]
+
+
+@on_each_screen(always="phone")
+def test_a_field_that_gets_the_focus_is_not_behind_the_buttons_of_its_drawer(open_page) -> None:
+    page = open_page("/retries?view=present")
+    for key in "++e":
+        page.keyboard.press(key)
+    fields = page.locator("#parameters .field :is(input, select)").all()
+    assert len(fields) > 5
+    for field in fields:
+        expect(field).to_be_focused()
+        box = field.bounding_box()
+        assert box["y"] + box["height"] <= page.locator("#parameters .actions").bounding_box()["y"] + 1
+        page.keyboard.press("Tab")
+
+
+def test_the_bar_of_a_changed_row_covers_no_letter(open_page) -> None:
+    expect(open_page("/outbox?step=8").locator("tr.touched td").first).to_have_css("padding-left", "8px")
