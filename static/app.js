@@ -29,7 +29,7 @@ export function withoutLooks(address) {
   return url.pathname + url.search;
 }
 
-// Brings the stage to the moment of an address, in place. `by` is who asked: a "stop" of the text, a "hand", or a "play"
+// Brings the stage to the moment of an address, in place. `by` is who asked: a "stop" of the text, a "hand", an "answer", or a "play"
 // that has come to its end: it goes nowhere when a hand was faster.
 export function go(address, { move = 0, toggle = false, by = "hand", lab = false, push = false, to = 0, whole = false } = {}) {
   if (by === "play" && asked) return;
@@ -344,8 +344,8 @@ document.addEventListener("click", (event) => {
 });
 // What could not be shown in place has a page of its own. Without a server that would be the browser's, in place of the text.
 export async function visit(link) {
+  say("The server does not answer. Please try again.");
   if (await isUp()) location.assign(link.href);
-  else say("The server does not answer. Please try again.");
 }
 // Reloaded with a run over the text: it is gone, and so is the way back from it. htmx hears of that once all is there.
 if (history.state?.over) addEventListener("DOMContentLoaded", () => {
@@ -488,6 +488,6 @@ document.addEventListener("htmx:before:history:update", (event) => {
 equip();
 keepInView();
 addEventListener("resize", () => moment() && keepInView());
-document.addEventListener("change", ({ target }) => target.matches("#caller, #whole") && keepInView());
+document.addEventListener("change", ({ target }) => target.matches("#caller, .whole input") && keepInView());
 listen();
 if (kept("class") && $("header.site")) import("./class-back.js");

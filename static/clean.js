@@ -8,7 +8,7 @@ const ELEMENTS = new Set((
 const ATTRIBUTES = new RegExp("^(" + [
   "data-(address|count|go|hidden|job|keep|key|kind|lane|last|line|move|paper|queue|row|state|step|table|then|title|total|touched|way|widest)",
   "aria-[a-z]+|class|colspan|for|hidden|href|id|max|min|name|open|role|scope|selected|step|tabindex|title|type|value",
-  "[cr]?[xyr]|[xy][12]|d|dx|dy|focusable|height|points|preserveaspectratio|text-anchor|viewbox|width",
+  "[cr]?[xyr]|[xy][12]|d|dx|dy|height|points|preserveaspectratio|text-anchor|viewbox|width",
 ].join("|") + ")$", "i");
 
 /** The same HTML with what draws alone. */

@@ -26,10 +26,10 @@ async function answer(form, submitter) {
   if (!there) return;
   waiting = predict;
   $("#transport").focus({ preventScroll: true });
-  if (calm.matches) return go(there);
+  if (calm.matches) return go(there, { by: "answer" });
   const play = new URL(there);
   for (const [name, value] of Object.entries({ step: asked, play: 1, to: shown })) play.searchParams.set(name, value);
-  go(play);
+  go(play, { by: "answer" });
 }
 
 async function skip(form, submitter) {
@@ -38,7 +38,7 @@ async function skip(form, submitter) {
   const gate = document.getElementById(`ask-${form.dataset.skip}`);
   gate.tabIndex = -1;
   gate.focus({ preventScroll: true });
-  if ($(`[data-predict="${form.dataset.skip}"]`)) go(there); // the run waits with this question
+  if ($(`[data-predict="${form.dataset.skip}"]`)) go(there, { by: "answer" }); // the run waits with this question
 }
 
 document.addEventListener("submit", (event) => {

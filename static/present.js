@@ -375,7 +375,7 @@ document.addEventListener("submit", async (event) => {
   if (there?.status === 400) { // a page that says so would take the place of the run
     step.remove();
     const { problems } = await (await fetch(address, { headers: { Accept: "application/json" } })).json();
-    return say(problems.map(({ field, allowed }) => `${form.elements[field].labels[0].textContent.trim()} must be ${allowed}.`).join(" "));
+    return say(problems.map(({ field, allowed }) => `“${form.elements[field].labels[0].firstChild.data.trim()}” must be ${allowed}.`).join(" "));
   }
   if (there?.status === 404) step.value = "last";
   form.requestSubmit();

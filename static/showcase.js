@@ -6,18 +6,19 @@ import { visit } from "./app.js";
 const figure = document.querySelector(".showcase");
 const button = figure.querySelector("#showcase-play");
 const [begins, STEP_MS] = [button.textContent, 700];
-let playing = false;
+let playing = null; // what stops it
 
-async function show(address) {
-  const page = new DOMParser().parseFromString(await (await fetch(address)).text(), "text/html");
+async function show(address, stopped) {
+  const signal = AbortSignal.any([stopped, AbortSignal.timeout(5000)]);
+  const page = new DOMParser().parseFromString(await (await fetch(address, { signal })).text(), "text/html");
   for (const part of [".sentence", ".picture-scroll"]) figure.querySelector(part).replaceWith(page.querySelector(part));
   return page.querySelector("#t-next:not([aria-disabled])")?.href;
 }
 
-async function play() {
+async function play(stopped) {
   figure.style.height = `${figure.offsetHeight}px`; // the text below stays where it is
-  for (let address = figure.dataset.from; address && playing; ) {
-    address = await show(address);
+  for (let address = figure.dataset.from; address; ) {
+    address = await show(address, stopped);
     await new Promise((done) => setTimeout(done, STEP_MS));
   }
 }
@@ -25,10 +26,15 @@ async function play() {
 button.addEventListener("click", async (event) => {
   if (event.ctrlKey || event.metaKey || event.shiftKey) return;
   event.preventDefault();
-  playing = !playing;
-  if (!playing) return;
+  if (playing) return stop();
+  const { signal } = (playing = new AbortController());
   button.textContent = "Stop";
-  await play().catch(() => visit(button));
-  playing = false;
-  button.textContent = begins;
+  await play(signal).catch(() => signal.aborted || visit(button));
+  if (!signal.aborted) stop();
 });
+
+function stop() {
+  playing.abort();
+  playing = null;
+  button.textContent = begins;
+}

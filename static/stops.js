@@ -5,7 +5,7 @@ import { go, keep, kept, withoutLooks } from "./app.js";
 
 const $ = (selector) => document.querySelector(selector);
 // Looked up each time: what stands behind a question comes later, and the question itself is a stop until then.
-const all = () => [...document.querySelectorAll(".words .stop, .words .gate.folded:has([data-ask])")];
+const all = () => [...document.querySelectorAll(".words .stop, .words .gate.folded:has(form)")];
 const calm = matchMedia("(prefers-reduced-motion: reduce)").matches;
 const remembered = kept("follow");
 let following = remembered ? remembered === "on" : !calm;
@@ -16,6 +16,7 @@ const opened = withoutLooks(location.href);
 const isOwn = opened !== location.pathname;
 let at = all().find((stop) => `#${stop.id}` === location.hash) ?? all().find((stop) => isOwn && moments(stop).includes(opened)) ?? null;
 let free = !at && isOwn;
+let askedAt = null; // how far the page was scrolled when a question freed the stage: reading on from there brings it back
 let before = ""; // the moment that was there before the text's first stop, however it was looked at
 // Whether a step was chosen by hand or by the text its address does not tell, so a reload is told.
 const address = () => $("#transport")?.dataset.address;
@@ -31,10 +32,28 @@ const wide = () => innerWidth >= 1024;
 // Where the eye reads: a third below the top, or below the strip of a narrow window.
 const readingLine = () => (wide() ? innerHeight * 0.4 : Math.min($("#lab").getBoundingClientRect().bottom + 80, innerHeight * 0.7));
 
+// A moment after an open question of its run would answer it, so only a click leads there.
+function due() {
+  const stops = all().map((stop) => {
+    const query = new URL(withoutLooks(link(stop).href), location.href).searchParams;
+    const step = Number(query.get("step")?.replace("last", Infinity) ?? 0);
+    query.delete("step");
+    query.sort();
+    return { stop, step, run: String(query) };
+  });
+  const questions = stops.filter(({ stop }) => stop.matches(".gate"));
+  return stops.filter(({ step, run }) => !questions.some((asked) => asked.run === run && asked.step < step)).map(({ stop }) => stop);
+}
+// Before the first stop was reached, "next" is the next one below the eye.
+const isAhead = (stop) => (at ? at.compareDocumentPosition(stop) & Node.DOCUMENT_POSITION_FOLLOWING : stop.getBoundingClientRect().top > 60);
+const next = () => due().find(isAhead);
+const previous = () => at && due().findLast((stop) => stop !== at && !isAhead(stop));
+
 function beingRead() {
   const line = readingLine();
   // On a phone the question would lie over the text: there its card in the text is enough.
-  return all().filter((stop) => (wide() || stop.matches(".stop")) && stop.getClientRects().length && stop.getBoundingClientRect().top <= line).at(-1);
+  const read = due().filter((stop) => (wide() || stop.matches(".stop")) && stop.getClientRects().length && stop.getBoundingClientRect().top <= line);
+  return read.find((stop) => stop.matches(".gate") && stop.getBoundingClientRect().top > 0) ?? read.at(-1); // a question waits while it is in view
 }
 
 function show() {
@@ -50,15 +69,13 @@ function show() {
   if (!nav) return;
   $("#follow").checked = following;
   $("#stop-rejoin").hidden = !free;
-  const nth = stops.indexOf(at);
-  $("#stop-back").setAttribute("aria-disabled", String(nth <= 0));
-  $("#stop-next").setAttribute("aria-disabled", String(nth === stops.length - 1));
+  $("#stop-back").setAttribute("aria-disabled", !previous());
+  $("#stop-next").setAttribute("aria-disabled", Boolean(at && !next()));
 }
 
 function bring(stop, { push = false, scroll = false, quiet = false } = {}) {
   if (!at) before = withoutLooks(address());
-  at = stop;
-  free = false;
+  [at, free, askedAt] = [stop, false, null];
   if (scroll) {
     const { top, bottom } = stop.getBoundingClientRect();
     const above = wide() ? 60 : $("#lab").getBoundingClientRect().bottom + 10;
@@ -79,7 +96,9 @@ for (const kind of ["wheel", "touchmove", "pointerdown", "keydown"]) addEventLis
 let settling;
 addEventListener("scroll", () => {
   clearTimeout(settling);
-  if (!following || free || !reading) return;
+  if (askedAt !== null && !reading) askedAt = scrollY;
+  const readsOn = askedAt !== null && Math.abs(scrollY - askedAt) > innerHeight / 4;
+  if (!following || (free && !readsOn) || !reading) return;
   settling = setTimeout(() => {
     const read = beingRead();
     if (read && read !== at) return bring(read, { quiet: true });
@@ -92,6 +111,7 @@ addEventListener("scroll", () => {
 document.addEventListener("stage:go", ({ detail }) => {
   clearTimeout(settling);
   if (detail.by === "stop") return;
+  if (detail.by !== "play") askedAt = detail.by === "answer" && (!free || askedAt !== null) ? scrollY : null;
   free = true;
   show();
 });
@@ -99,11 +119,11 @@ document.addEventListener("stage:go", ({ detail }) => {
 document.addEventListener("htmx:before:request", ({ detail: { ctx } }) => {
   if (!ctx.sourceElement.closest("#parameters")) return;
   clearTimeout(settling);
-  free = true;
+  [free, askedAt] = [true, null];
 });
 document.addEventListener("stage:link", ({ detail }) => {
   const stop = detail.closest(".stop");
-  at = stop ?? at;
+  [at, askedAt] = [stop ?? at, null];
   free = !stop; // a chart's run is no stop: it stays until the reader goes on
   show();
 });
@@ -114,11 +134,8 @@ document.addEventListener("click", ({ target }) => {
   if (!button || button.getAttribute("aria-disabled") === "true") return;
   // What stood behind an answered question is a stop no more.
   if (button.id === "stop-rejoin") return bring(all().includes(at) ? at : beingRead() ?? all()[0], { scroll: true, push: true });
-  // Before the first stop was reached, "next" is the next one below the eye.
-  const stops = all();
-  const nth = at ? stops.indexOf(at) : stops.findIndex((stop) => stop.getBoundingClientRect().top > 60) - 1;
-  const next = stops[button.id === "stop-next" ? nth + 1 : Math.max(nth - 1, 0)];
-  if (next) bring(next, { scroll: true });
+  const stop = button.id === "stop-next" ? next() : previous();
+  if (stop) bring(stop, { scroll: true });
 });
 document.addEventListener("change", ({ target }) => {
   if (target.id !== "follow") return;
@@ -133,7 +150,7 @@ document.addEventListener("click", ({ target }) => {
   clearTimeout(settling);
   reading = false;
   at = question.closest(".gate") ?? at;
-  free = true;
+  [free, askedAt] = [true, scrollY];
 });
 
 // A click anywhere in a stop's text, too; but not one that selects text or follows another link.

@@ -9,7 +9,7 @@ let term; // the link that it explains
 let below;
 
 async function entry(name) {
-  entries ??= fetch(`${ROOT}/glossary`).then(async (answer) => {
+  entries ??= fetch(`${ROOT}/glossary`, { signal: AbortSignal.timeout(5000) }).then(async (answer) => {
     if (!answer.ok) throw new Error(answer.status);
     return new DOMParser().parseFromString(await answer.text(), "text/html");
   });
@@ -26,6 +26,7 @@ export async function show(link) {
   const more = Object.assign(document.createElement("a"), { href: link.href, textContent: "In the glossary" });
   box.append(Object.assign(document.createElement("p"), { className: "more" }));
   box.lastChild.append(more);
+  box.hidePopover(); // of another term
   term = link;
   term.focus({ preventScroll: true }); // a popover that closes gives the focus back to where it was
   box.showPopover();
@@ -36,10 +37,16 @@ export async function show(link) {
 }
 
 function place() {
-  if (!box?.matches(":popover-open")) return;
   const at = term.getBoundingClientRect();
-  if (at.bottom <= 0 || at.top >= innerHeight) return box.hidePopover();
   box.style.left = `${Math.max(8, Math.min(at.left, innerWidth - box.offsetWidth - 8))}px`;
   box.style.top = `${below ? at.bottom + 6 : at.top - box.offsetHeight - 6}px`;
 }
-for (const kind of ["scroll", "resize"]) addEventListener(kind, place, true);
+
+// It goes with its term until that is out of the window, or behind the header or the strip.
+function follow() {
+  if (!box?.matches(":popover-open")) return;
+  place();
+  const isSeen = ({ x, y, width, height }) => term.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+  if (![...term.getClientRects()].some(isSeen)) box.hidePopover();
+}
+for (const kind of ["scroll", "resize"]) addEventListener(kind, follow, true);

@@ -27,16 +27,16 @@ from webapp.turns import let_others_go
 SMALL = 500  # bytes; below it compression gains less than its header costs
 LARGE = 250_000  # bytes; from here on the best compression takes a second or more: too long for a start
 FORMS = {"br": ".br", "gzip": ".gz"}  # encoding, the preferred first -> ending of the file that has it
-LEVEL = 6  # of 9 for pages: higher ones take longer and gain little
+LEVEL = 7  # of 9 for pages: higher ones take longer and gain little
 PIECE = 100_000  # bytes of a page that are compressed in one go: a few milliseconds
 FIXED = ("vendor/pyodide",)  # it loads its own files, by their names, from one folder
 REFERENCE = re.compile(r"""(?<=["'(])\.{1,2}/[\w./-]+\.\w+(?=["')?#])""")
 # What is nothing to a browser: comments, and the spaces that lay the source out. A comment that may be the end of a
 # string stays. No string of a script may go over several lines.
 IDLE_IN_SCRIPT = re.compile(r"""^ *(?://.*)?\n|^ +|(?<=[;{,]) // (?:[^"'`\n]|\b'\b)*$""", re.MULTILINE)
-# Spaces beside signs, too; but a line with a template or a slash, which may begin a pattern, stays as it is.
-BESIDE_SIGNS = re.compile(r"""(^.*[`/\\].*|"[^"\n]*"|'[^'\n]*')| (?=[=(){}?:&|<>])|(?<=[=(){}:&|>,;]) """, re.MULTILINE)
-LINE_ENDS = re.compile(r"^([^/\n]*[;{,])\n", re.MULTILINE)  # after a slash it may end a comment
+# Spaces beside signs, too; but from a template or a slash on, which may begin a pattern, a line stays as it is.
+BESIDE_SIGNS = re.compile(r"""("[^"\n\\]*"|'[^'\n\\]*'|["'`/\\].*)| (?=[=(){}?:&|<>*!\[])|(?<=[=(){}?:&|<>,;*]) """)
+LINE_ENDS = re.compile(r"^((?!.*//).*(?:[;{,]|(?=\n\})))\n", re.MULTILINE)  # but for those that may end a comment
 IDLE_IN_SHEET = re.compile(
     r"""/\*.*?\*/\s*|("[^"\n]*"|'[^'\n]*')|(?<=[{};:,>])\s+|;?\s+(?=[{}])| (?=>)|(?<= )0(?=\.\d)""", re.DOTALL
 )

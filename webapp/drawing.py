@@ -28,7 +28,7 @@ def data_root() -> Path:
 @cache
 def icon(name: str) -> Markup:
     """The icon of that name. A page has some fifty, of a few kinds."""
-    drawn = '<svg class="icon" aria-hidden="true" focusable="false"><use href="#i-{}"/></svg>'
+    drawn = '<svg class="icon" aria-hidden="true"><use href="#i-{}"/></svg>'
     return Markup(drawn).format(name.replace(" ", "-"))
 
 

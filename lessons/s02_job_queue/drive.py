@@ -481,7 +481,7 @@ GOALS = (
         "Let a worker die with a job in hand, and get the job done all the same.",
         done_after("crash"),
         "Enqueue, claim, “Crash”. The queue hears nothing, so press “To the end of the next lease”. "
-        "Then worker B can claim it and ack.",
+        "Then a worker can claim it again and ack.",
         ("crash-a", "lease", "claim-b", "ack-b", "fail-b", "crash-b"),
         Params(ops="enqueue claim.A crash.A advance.30000 claim.A ack.A"),
     ),
@@ -531,7 +531,7 @@ GOALS = (
         "Let a job that only crashes end in the dead letters.",
         crashes_end_in_the_dead_letters,
         "The hardened queue looks at the limit by itself. Crash there with one job as often as max attempts allows. "
-        "After its second lost lease it pauses: “To the next due time”. After the last, wait a minute for the sweeper.",
+        "After its second lost lease it pauses: “To the next due time”. A minute after the last one it is dead.",
         (),
         Params(ops=f"enqueue {CRASH} {CRASH} advance.30000 {CRASH}", queue="hardened"),
     ),
@@ -539,7 +539,8 @@ GOALS = (
         "lease-renewed",
         "Work for longer than a lease, and be the only one who had the job.",
         one_delivery_outlasts_its_lease,
-        "On the hardened queue: claim, go “To 1 ms before that”, “Renew”, let more time pass, and ack within the new "
+        "On the hardened queue: claim, go almost to the lease’s end (“To 1 ms before that”), “Renew”, "
+        "let more time pass, and ack within the new "
         "lease.",
         ("early", "renew-a", "renew-b"),
         Params(ops="enqueue claim.A advance.29999 renew.A advance.1000 ack.A", queue="hardened"),

@@ -729,3 +729,16 @@ def test_without_webassembly_the_page_says_so_and_shows_the_rest(open_page) -> N
     expect(page.locator("[data-status]")).to_contain_text("no WebAssembly")
     expect(page.locator("[data-run]")).to_be_hidden()
     expect(page.locator(".code-editor")).to_be_visible()
+
+
+def test_a_reset_in_another_tab_is_offered_as_the_text_at_first(open_page) -> None:
+    page = open_page(EXERCISE)
+    first = page.locator("textarea").input_value()
+    write(page, "print('mine')")
+    other = page.context.new_page()
+    other.goto(EXERCISE)
+    other.locator("[data-reset]").click()
+    other.locator("[data-confirm] [value=reset]").click()
+    page.get_by_role("button", name="Use its text").click()
+
+    expect(page.locator("textarea")).to_have_value(first)

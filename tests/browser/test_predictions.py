@@ -102,7 +102,7 @@ def test_each_question_is_seen_whole_below_its_step_on_each_screen(open_page) ->
     for section in contents.sections():
         for one in section.predictions:
             page.goto(f"/{section.slug}/predictions/{one.name}")
-            for size in SIZES.values():
+            for size in ((1280, 587), *SIZES.values()):
                 page.set_viewport_size({"width": size[0], "height": size[1]})
                 parts = page.locator("#now .sentence, form.predict :is(legend, #ask-question, .option, button)")
                 assert parts.count() > 4

@@ -119,6 +119,7 @@ def test_each_key_does_what_it_says_whatever_has_the_focus(open_page, screen) ->
     for theme in ("dark", "light"):
         press("d")
         expect(root).to_have_attribute("data-theme", theme)
+        expect(root).to_have_css("color-scheme", theme)
 
     press("z")
     expect(page.locator("#board")).to_have_class(re.compile("large"))
@@ -274,7 +275,7 @@ def test_a_slip_in_the_form_is_said_and_ends_nothing(open_page) -> None:
     page.keyboard.type("-4")
     page.keyboard.press("Enter")
 
-    expect(page.locator("#status")).to_have_text(re.compile("must be a whole number from 0 to 3,600,000"))
+    expect(page.locator("#status")).to_have_text(re.compile("back at” must be a whole number from 0 to 3,600,000"))
     page.keyboard.press("Escape")
     page.keyboard.press("ArrowLeft")
     at_step(page, 12)
@@ -427,3 +428,23 @@ def test_the_letters_have_five_sizes(open_page) -> None:
         sizes.append(page.locator(".sentence").evaluate("one => parseFloat(getComputedStyle(one).fontSize)"))
 
     assert sizes[1] == sizes[2] < sizes[3] < sizes[4] < sizes[5] < sizes[6] == sizes[7]
+
+
+def test_black_and_white_cover_the_window_in_their_colour(open_page, screen) -> None:
+    page = open_page("/retries?view=present")
+    for key, colour in (("b", "rgb(0, 0, 0)"), ("w", "rgb(255, 255, 255)")):
+        page.keyboard.press(key)
+        expect(page.locator("#curtain")).to_have_css("background-color", colour)
+        assert {"x": 0, "y": 0, **screen.window} == page.locator("#curtain").bounding_box()
+        page.keyboard.press("PageDown")
+
+
+def test_a_key_that_is_held_at_the_end_does_not_lead_to_the_next_chapter(open_page) -> None:
+    page = open_page("/retries?view=present&step=last")
+    page.locator("#t-onward").evaluate("one => one.addEventListener('click', () => (window.left = true))")
+    for _ in range(3):
+        page.keyboard.down("PageDown")
+    page.keyboard.up("PageDown")
+
+    assert not page.evaluate("window.left")
+    expect(page.locator("#status")).to_contain_text("The run is over")

@@ -223,7 +223,7 @@ def test_what_explains_a_term_goes_with_it_and_closes_when_it_is_out_of_sight(op
     top = box.bounding_box()["y"]
     page.evaluate("scrollBy(0, 30)")
     page.wait_for_function("top => Math.abs(term.getBoundingClientRect().top - top) < 1", arg=top - 30)
-    read_at = page.evaluate("scrollBy(0, innerHeight), scrollY")
+    read_at = term.evaluate("one => (scrollBy(0, one.getBoundingClientRect().top - 5), scrollY)")  # behind what sticks
 
     expect(box).to_be_hidden()
     assert read_at == page.evaluate("scrollY")
@@ -256,3 +256,33 @@ def test_a_field_that_gets_the_focus_is_not_behind_the_buttons_of_its_drawer(ope
 
 def test_the_bar_of_a_changed_row_covers_no_letter(open_page) -> None:
     expect(open_page("/outbox?step=8").locator("tr.touched td").first).to_have_css("padding-left", "8px")
+
+
+def test_the_focus_goes_back_to_the_term_that_was_explained_last(open_page) -> None:
+    page = open_page("/redelivery")
+    for name in ("worker", "claim"):
+        term = page.locator(f".prose a[href='/glossary#{name}']").first
+        term.press("Enter")
+        expect(page.locator("#term")).to_be_focused()
+    page.keyboard.press("Escape")
+
+    expect(term).to_be_focused()
+
+
+def test_the_run_of_the_start_page_plays_once_however_quickly_it_is_begun_anew(open_page) -> None:
+    page = open_page("/")
+    page.evaluate("for (const _ of [1, 2, 3]) document.querySelector('#showcase-play').click()")
+    fetched = "performance.getEntriesByType('resource').map((one) => one.name).filter((one) => one.includes('step='))"
+    page.wait_for_function(f"() => new Set({fetched}).size > 2")
+    first, *steps = page.evaluate(fetched)
+
+    assert all(steps.count(one) == 1 for one in steps if one != first)
+
+
+@pytest.mark.parametrize("width", [390, 1024])
+def test_a_narrow_board_says_in_full_who_holds_which_job(open_page, width) -> None:
+    page = open_page("/redelivery?step=4", viewport={"width": width, "height": 844})
+    page.locator("#whole").evaluate("one => one.checked = true")
+    words = page.locator(".job.leased :is(.id, .until > *)")
+
+    assert [True] * 3 == words.evaluate_all("all => all.map((one) => one.scrollWidth <= one.clientWidth)")

@@ -2,6 +2,7 @@
 
 import re
 
+import pytest
 from places import ARRIVED, BEGINS_IN_VIEW, SHIFTS
 from playwright.sync_api import Page, expect
 from screens import CALM, KEYBOARD, NO_SCRIPT, SIZES, on_each_screen
@@ -271,3 +272,73 @@ def test_neither_a_heading_that_is_linked_to_nor_the_focus_is_behind_the_strip(o
     for _ in range(15):
         page.keyboard.press("Shift+Tab")
         assert page.locator("a:focus").evaluate_all(f"all => all.every({BEGINS_IN_VIEW})"), page.inner_text(":focus")
+
+
+def test_reading_on_adds_nothing_to_the_way_back(open_page) -> None:
+    page = open_page("/glossary")
+    page.goto("/outbox")
+    read_on(page)
+    expect(page).to_have_url(re.compile("step="))
+    page.go_back()
+
+    expect(page).to_have_url("/glossary")
+
+
+@pytest.mark.parametrize("by", ["wheel", "key"])
+def test_going_on_in_the_text_shows_no_step_after_an_open_question(open_page, by) -> None:
+    page = open_page("/redelivery")
+    first, later, other = page.locator(".gate:has(form)").evaluate_all("gates => gates.map((one) => one.id)")
+    visited = []
+    while other not in visited:
+        read_on(page) if by == "wheel" else page.keyboard.press("n")
+        visited.append(page.locator(".words .at").get_attribute("id"))
+        assert len(visited) < 6
+
+    assert first in visited and later not in visited
+    if by == "wheel":
+        assert page.locator(f"#{first}").bounding_box()["y"] <= 0, "it waits as long as it is in view"
+
+
+def answer_the_first_question(page: Page) -> None:
+    page.locator("form.predict [type=radio]").first.check()
+    page.get_by_role("button", name="Answer", exact=True).click()
+    expect(page.locator(".outcome")).to_be_visible()
+    still(page)
+
+
+@on_each_screen()
+def test_an_answer_stays_until_one_reads_on_and_then_the_stage_follows_again(open_page, screen) -> None:
+    page = open_page("/redelivery?pace=100")
+    page.get_by_role("link", name="Predict first").first.click()
+    answer_the_first_question(page)
+    page.evaluate("scrollBy(0, 40)")
+    still(page)
+    expect(page.locator(".words .at")).to_have_count(0)
+    read_on(page)
+
+    expect(page.locator("#stop-rejoin")).to_be_hidden()
+
+
+def test_after_an_answer_the_next_stop_is_the_first_that_stood_behind_it(open_page) -> None:
+    page = open_page("/redelivery", reduced_motion="reduce")
+    page.get_by_role("link", name="Predict first").first.click()
+    answer_the_first_question(page)
+    page.keyboard.press("n")
+
+    expect(page.locator(".words .at")).to_contain_text("At 10 s worker B gets nothing")
+
+
+@pytest.mark.parametrize("js", [True, False])
+def test_on_a_phone_the_queue_by_hand_makes_room_to_read(open_page, js) -> None:
+    page = open_page("/job-queue?ops=enqueue+claim.A", js=js, viewport={"width": 390, "height": 844})
+    page.get_by_label("Room to read").check()
+    if js:
+        for key in ("ArrowLeft", "n"):
+            address = page.url
+            page.keyboard.press(key)
+            expect(page).not_to_have_url(address)
+    expect(page.locator("#picture")).to_be_visible()
+    assert page.locator("#lab").bounding_box()["height"] < 844 * 0.45
+
+    page.get_by_label("Room to read").uncheck()
+    expect(page.locator("#goal")).to_be_visible()

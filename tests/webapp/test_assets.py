@@ -158,8 +158,8 @@ def test_modules_name_one_another_by_hashed_addresses(client, address):
         return address(name).rpartition("/")[2]
 
     assert (
-        f'import {{ a }} from "./{base("keys.js")}";\n'
-        f'export * from "./deep/{base("deep/more.mjs")}";\n'
+        f'import{{a}}from "./{base("keys.js")}";'
+        f'export*from "./deep/{base("deep/more.mjs")}";'
         f'import "./vendor/ed/{base("vendor/ed/ed.js")}";'
     ) == client.get(address("app.js")).text
     assert f'import("../{base("keys.js")}")' in client.get(address("deep/more.mjs")).text
@@ -255,8 +255,10 @@ def test_the_same_text_is_gzipped_to_the_same_bytes(client):
     ("name", "source", "sent"),
     [
         ("a.js", '// why\nif (a) { // so\n  b("http://c"); // too\n}', 'if(a){b("http://c");\n}'),
-        ("a.js", "const a = b ? 'c = d' : e(\"it's (f)\", g - -1);", "const a=b? 'c = d':e(\"it's (f)\",g - -1);"),
-        ("a.js", "a = /^id: (b)/;\nc = `d, ${e}`;", "a = /^id: (b)/;\nc = `d, ${e}`;"),
+        ("a.js", "const a = b ? 'c = d' : e(\"it's (f)\", g - -1);", "const a=b?'c = d':e(\"it's (f)\",g - -1);"),
+        ("a.js", "a = /^id: (b)/;\nc = `d, ${e}`;", "a=/^id: (b)/;c=`d, ${e}`;"),
+        ("a.js", 'a = "b\\", c";', 'a="b\\", c";'),
+        ("a.js", 'a(); // "b",\nc();', 'a();// "b",\nc();'),
         ("a.js", 'say("a, // b");', 'say("a, // b");'),
         ("a.js", "say('a, // b');", "say('a, // b');"),
         ("a.js", "say(`a, // b`);", "say(`a, // b`);"),

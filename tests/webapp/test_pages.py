@@ -299,7 +299,7 @@ def test_every_control_is_a_link_or_in_a_form(address, page):
     shown = page(address)
     scripted = [element for dialog in shown.all("dialog") for element in dialog.inside()]  # the list of keys
     scripted += shown.all(class_="with-script")
-    scripted += shown.all(id="d-fold") + shown.all(id="whole") + shown.all(id="caller")  # styles alone make them fold
+    scripted += shown.all(id="reading") + shown.all(id="whole") + shown.all(id="caller")  # styles alone make them fold
     scripted += [element for nav in shown.all(class_="with-script") for element in nav.inside()]
     forms = [form for form in shown.all("form") if form not in scripted]
     in_forms = [element for form in forms for element in form.inside()]
@@ -596,7 +596,7 @@ def test_the_narration_is_spoken_unless_the_run_plays(section, page):
 def test_nothing_but_narration_and_status_is_a_live_region(page):
     live = [e["id"] for e in page("/retries?step=3").inside() if "aria-live" in e.attrs or e.get("role") == "status"]
 
-    assert ["narration", "status", "verdict-said", "unreached"] == live
+    assert ["narration", "verdict-said", "unreached", "status"] == live
 
 
 def test_the_log_is_what_was_printed_so_far(run, page):
@@ -673,7 +673,7 @@ def test_effects_are_listed_and_repeats_are_numbered(run, page):
         seen, expected = [], []
         for effect in run.recording.state_at(number).effects:
             seen.append((effect.party, effect.what))
-            again = [f"time {seen.count(seen[-1])}"] if seen.count(seen[-1]) > 1 else []
+            again = [f"{seen.count(seen[-1])} times"] if seen.count(seen[-1]) > 1 else []
             expected.append(" ".join([effect.party, effect.what, *again, in_seconds(effect.at_ms)]))
         panels = page(run.address(each=1, step=number)).all("section", class_="effects")
 
@@ -686,7 +686,7 @@ def test_effects_are_listed_and_repeats_are_numbered(run, page):
 def test_a_receipt_that_is_sent_twice_stands_out(page):
     again = page("/redelivery?step=last").one(class_="effects").one(class_="again")
 
-    assert "time 2" == again.one("strong").text
+    assert "2 times" == again.one("strong").text
 
 
 # Long runs
@@ -724,7 +724,7 @@ def test_a_page_of_a_long_run_stays_small(page, client, follow):
 
 
 NEEDS = re.compile(r'<(?:link rel="(?:stylesheet|icon)"|script)[^>]*? (?:href|src)="([^"]+)"')
-IMPORTS = re.compile(r"""(?:^|;)import [^;]*?["']\./([^"']+)["']""", re.MULTILINE)
+IMPORTS = re.compile(r"""(?:^|;)import[ {*][^;]*?["']\./([^"']+)["']""", re.MULTILINE)
 MOST_BYTES = 60_000
 
 

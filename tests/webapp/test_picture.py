@@ -567,3 +567,9 @@ def test_of_a_crowd_nothing_later_is_sent(app):
             html = pictured(here.at(number))
 
             assert set() == later(html, number, here.recording)
+
+
+def test_the_third_effect_of_a_kind_is_marked_again_too():
+    party = seen("redelivery/short-lease", visibility_ms=10_000, work_ms=25_000, workers=3)["Ada"]
+
+    assert ["reached", "again", "again"] == [sign.kind for sign in party.signs]
