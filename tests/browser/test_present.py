@@ -392,6 +392,9 @@ def test_title_and_clock_share_a_line_and_all_effects_are_shown_in_large_type(op
         effects.last.scroll_into_view_if_needed()
     for effect in effects.all():
         expect(effect).to_be_in_viewport(ratio=0.95)
+    if not screen.js:
+        panels = page.locator(".panels").bounding_box()
+        assert panels["y"] + panels["height"] <= page.locator("#transport").bounding_box()["y"], "it covers nothing"
     least = 0.0219 * screen.window["height"]
     smallest = "(all, part) => Math.min(...all.map((one) => parseFloat(getComputedStyle(one, part).fontSize)))"
     assert least <= page.locator(".sentence, .job, .line, #log li, #effects li").evaluate_all(smallest)

@@ -44,7 +44,7 @@ def test_quoted_code_can_be_copied_as_it_is(open_page) -> None:
 
 
 def test_so_can_code_that_has_no_caption(open_page) -> None:
-    page = open_page("/outbox?open=1", permissions=["clipboard-read", "clipboard-write"])
+    page = open_page("/outbox?open=1", reduced_motion="reduce", permissions=["clipboard-read", "clipboard-write"])
     page.locator(".copies:has(+ .plain:has-text('SKIP LOCKED'))").click()
     expect(page.get_by_role("button", name="Copied")).to_be_visible()
     assert "SKIP LOCKED" in page.evaluate("() => navigator.clipboard.readText()")
