@@ -38,7 +38,7 @@ async function skip(form, submitter) {
   const gate = document.getElementById(`ask-${form.dataset.skip}`);
   gate.tabIndex = -1;
   gate.focus({ preventScroll: true });
-  if ($(`[data-predict="${form.dataset.skip}"]`)) go(there, { by: "answer" }); // the run waits with this question
+  if ($(`[data-predict="${form.dataset.skip}"]`)) go(location.href, { by: "answer", whole: true }); // the run waits with this question
 }
 
 document.addEventListener("submit", (event) => {
@@ -66,6 +66,8 @@ document.addEventListener("click", (event) => {
     return asks.querySelector('[name="skip"]').click();
   }
   asks.dataset.waited = "";
+  $("#ask").classList.remove("read");
+  read = scrollY;
   $("#ask").scrollIntoView({ block: "nearest" });
   $("#ask").focus({ preventScroll: true });
   say("The run waits with this question. Press once more to skip it.");

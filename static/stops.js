@@ -32,7 +32,7 @@ const wide = () => innerWidth >= 1024;
 // Where the eye reads: a third below the top, or below the strip of a narrow window.
 const readingLine = () => (wide() ? innerHeight * 0.4 : Math.min($("#lab").getBoundingClientRect().bottom + 80, innerHeight * 0.7));
 
-// A moment after an open question of its run would answer it, so only a click leads there.
+// A moment after an open question of its run would answer it, and so may a later question: only a click leads there.
 function due() {
   const stops = all().map((stop) => {
     const query = new URL(withoutLooks(link(stop).href), location.href).searchParams;
@@ -42,12 +42,13 @@ function due() {
     return { stop, step, run: String(query) };
   });
   const questions = stops.filter(({ stop }) => stop.matches(".gate"));
-  return stops.filter(({ step, run }) => !questions.some((asked) => asked.run === run && asked.step < step)).map(({ stop }) => stop);
+  const safe = stops.filter(({ step, run }) => !questions.some((asked) => asked.run === run && asked.step < step)).map(({ stop }) => stop);
+  return safe.filter((stop) => !stop.matches(".gate") || stop === safe.find((stop) => stop.matches(".gate")));
 }
 // Before the first stop was reached, "next" is the next one below the eye.
 const isAhead = (stop) => (at ? at.compareDocumentPosition(stop) & Node.DOCUMENT_POSITION_FOLLOWING : stop.getBoundingClientRect().top > 60);
 const next = () => due().find(isAhead);
-const previous = () => at && due().findLast((stop) => stop !== at && !isAhead(stop));
+const previous = () => due().findLast((stop) => stop !== at && !isAhead(stop));
 
 function beingRead() {
   const line = readingLine();
@@ -70,7 +71,7 @@ function show() {
   $("#follow").checked = following;
   $("#stop-rejoin").hidden = !free;
   $("#stop-back").setAttribute("aria-disabled", !previous());
-  $("#stop-next").setAttribute("aria-disabled", Boolean(at && !next()));
+  $("#stop-next").setAttribute("aria-disabled", !next());
 }
 
 function bring(stop, { push = false, scroll = false, quiet = false } = {}) {
@@ -96,6 +97,7 @@ for (const kind of ["wheel", "touchmove", "pointerdown", "keydown"]) addEventLis
 let settling;
 addEventListener("scroll", () => {
   clearTimeout(settling);
+  if (!at) show();
   if (askedAt !== null && !reading) askedAt = scrollY;
   const readsOn = askedAt !== null && Math.abs(scrollY - askedAt) > innerHeight / 4;
   if (!following || (free && !readsOn) || !reading) return;
@@ -111,7 +113,7 @@ addEventListener("scroll", () => {
 document.addEventListener("stage:go", ({ detail }) => {
   clearTimeout(settling);
   if (detail.by === "stop") return;
-  if (detail.by !== "play") askedAt = detail.by === "answer" && (!free || askedAt !== null) ? scrollY : null;
+  if (detail.by !== "play") askedAt = detail.by === "answer" ? scrollY : null;
   free = true;
   show();
 });

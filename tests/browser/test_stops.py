@@ -284,19 +284,52 @@ def test_reading_on_adds_nothing_to_the_way_back(open_page) -> None:
     expect(page).to_have_url("/glossary")
 
 
-@pytest.mark.parametrize("by", ["wheel", "key"])
-def test_going_on_in_the_text_shows_no_step_after_an_open_question(open_page, by) -> None:
-    page = open_page("/redelivery")
-    first, later, other = page.locator(".gate:has(form)").evaluate_all("gates => gates.map((one) => one.id)")
+@pytest.mark.parametrize(("slug", "by"), [("redelivery", "wheel"), ("dead-letters", "key")])
+def test_going_on_in_the_text_brings_no_later_question_while_one_is_open(open_page, slug, by) -> None:
+    page = open_page(f"/{slug}")
+    questions = page.locator(".gate:has(form)").evaluate_all("gates => gates.map((one) => one.id)")
     visited = []
-    while other not in visited:
+    while questions[0] not in visited[:-1]:
         read_on(page) if by == "wheel" else page.keyboard.press("n")
         visited.append(page.locator(".words .at").get_attribute("id"))
         assert len(visited) < 6
 
-    assert first in visited and later not in visited
-    if by == "wheel":
-        assert page.locator(f"#{first}").bounding_box()["y"] <= 0, "it waits as long as it is in view"
+    assert len(questions) > 1 and {questions[0]} == set(questions) & set(visited)
+
+
+def test_a_skip_in_the_text_leaves_the_stage_at_its_step(open_page) -> None:
+    page = open_page("/redelivery")
+    page.get_by_role("link", name="Predict first").first.click()
+    expect(page.locator("form.predict")).to_be_visible()
+    asked_at = step(page)
+    page.get_by_role("button", name="Skip and read on").first.click()
+
+    expect(page.locator("#ask")).to_contain_text("You skipped")
+    assert asked_at == step(page)
+
+
+def test_below_the_last_stop_the_one_before_is_that_one(open_page) -> None:
+    page = open_page("/redelivery?open=1", reduced_motion="reduce", viewport={"width": 1280, "height": 600})
+    page.evaluate("scrollTo(0, 1e6)")
+    expect(page.locator("#stop-next")).to_be_disabled()
+    page.keyboard.press("N")
+
+    expect(page.locator(".stop").last).to_have_class("stop at")
+
+
+def test_on_a_phone_a_question_below_an_answer_leaves_the_text_with_it_until_one_steps(open_page) -> None:
+    page = open_page("/job-queue", reduced_motion="reduce", viewport={"width": 390, "height": 844})
+    page.get_by_label("Room to read").check()
+    page.get_by_role("link", name="Predict first").first.click()
+    answer_the_first_question(page)
+    expect(page.locator("form.predict")).to_be_visible()
+    page.evaluate("scrollBy(0, 400)")
+    expect(page.locator("#ask")).to_be_hidden()
+    page.locator("#t-next").click()
+    page.evaluate("scrollBy(0, 10)")
+    still(page)
+
+    expect(page.locator("form.predict")).to_be_visible()
 
 
 def answer_the_first_question(page: Page) -> None:
