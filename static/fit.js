@@ -117,6 +117,8 @@ function fitPanel(panel, least) {
   leaveOut(columns(panel), wide);
   leaveOut(things, tight);
   leaveOut(columns(panel), tight);
+  // Of rows that one statement has changed, the last stands for all.
+  leaveOut([...panel.querySelectorAll("tr.touched")].slice(0, -1).map((row) => [row]), tight);
 }
 
 // The columns of a table but the first and those that were changed last, from the end, each as its cells

@@ -937,6 +937,21 @@ def test_nor_in_the_presenter_view_of_the_runs_that_pages_link_to(open_page, pyt
     assert {} == {size: faults[:4] for size, faults in told.items() if faults}
 
 
+def test_rows_that_change_together_have_room_in_a_low_window_and_are_counted_in_a_lower_one(open_page) -> None:
+    page = open_page("/outbox?rows=150&step=608&each=1&view=present", viewport={"width": 1280, "height": 587})
+    assert [1, []] == page.evaluate(LOOK, {})
+
+    for _ in range(2):
+        page.keyboard.press("+")
+    page.set_viewport_size({"width": 1280, "height": 540})
+
+    expect(page.locator("#tables tr.touched").first).to_be_hidden()
+    expect(page.locator("#tables .altered").last).to_be_in_viewport(ratio=0.99)
+    expect(page.locator("#tables [data-hidden]")).to_have_text(
+        f"{150 - page.locator('tr.touched:visible').count()} more"
+    )
+
+
 def test_a_step_has_a_new_shape_by_longer_numbers_other_words_or_another_neighbour_in_its_room() -> None:
     steps = [
         ("printed", "job-1", True),
