@@ -11,6 +11,7 @@ from lessons.run.recorder import Recorder
 
 PROVIDER_BACK_AT_MS = 5_000
 PRICE_NAIRA = 20_425
+LONG_WAIT_MS = 100
 
 
 @dataclass(frozen=True)
@@ -85,7 +86,7 @@ def run(p: Params, lab: Recorder) -> None:
         with lab.acting("the checkout"):
             answer = checkout(1001)
         lab.print(f"customer sees: {answer}")
-        lab.print(f"customer waited 100 ms or more: {clock.now() - clicked_at_ms >= 100}")
+        lab.print(f"customer waited {LONG_WAIT_MS} ms or more: {clock.now() - clicked_at_ms >= LONG_WAIT_MS}")
         if answer.startswith("201"):
             break
 

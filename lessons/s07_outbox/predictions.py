@@ -13,7 +13,7 @@ def which_receipts_will_be_sent(run: Run) -> Ask:
         "Soon it is back. Which receipts will be sent?",
         before=run.find(ClockMoved, nth=2),
         right=which(len(run.all(Effect))),
-        shown=run.find(Printed, line="jobs in the queue"),
+        shown=run.find(Effect),
         reply="The relay reads the outbox, and only order 1002 has a row there. The message of order 1001 was never "
         "written down anywhere, so nobody can publish it later: that receipt is lost.",
         telling="nothing will ever send | nobody sends the receipt | never publish its message | is lost",

@@ -44,7 +44,7 @@ KNOWN = {
         "408", "The clock moves on 30s", "{'customer_id': 8, 'points': 408}",
     ),
     "outbox/which-receipts-will-be-sent": (
-        "that-of-order-1002-only", "The clock moves on 1s", "jobs in the queue: 1 - for order 1002",
+        "that-of-order-1002-only", "The clock moves on 1s", "Bola: receipt for order 1002 sent",
     ),
     "outbox/what-the-queue-makes-of-the-repeat": ("1-job", "The clock moves on 60s", "the repeat is ignored"),
     "outbox/how-many-receipts-after-a-late-repeat": ("2-receipts", "The clock moves on 60s", "receipt for order 1002"),

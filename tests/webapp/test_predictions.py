@@ -134,6 +134,29 @@ def test_before_the_answer_no_text_tells_it(app, read, texts, section, one):
     ]
 
 
+@each()
+def test_before_the_answer_no_link_of_the_text_leads_to_it_or_past_it(app, read, section, one):
+    with app.test_request_context():  # as it is for who has answered those before it
+        open_ = [other.name for other in section.predictions[: section.predictions.index(one)]]
+        text = read(prose.html(section, lambda name, inside: inside if name in open_ else ""))
+    links = [dict(parse_qsl(urlsplit(link["href"]).query)) for link in text.all("a", data_go="lab")]
+    steps = [link.pop("step", "1") for link in links]
+
+    assert links
+    assert [] == [
+        step
+        for step, link in zip(steps, links, strict=True)
+        if params.read(section.Params, link) == one.params and (step == "last" or int(step) >= one.shown_at)
+    ]
+
+
+@each()
+def test_before_the_answer_no_listing_of_the_stage_has_it_folded_or_not(page, section, one):
+    listings = plain(page(address(section, one, one.asked_at)).one(id="listings").text)
+
+    assert [] == [words for words in one.telling.split(" | ") if re.search(rf"\b{re.escape(words)}\b", listings)]
+
+
 def test_an_experiment_tells_what_its_chapter_asks_only_after_the_answer(reader, read):
     def gates():
         return read(reader.get("/redelivery/short-lease").text).all(class_="gate")
