@@ -68,6 +68,7 @@ def test_each_section_leads_to_the_question_that_it_is_about(page):
     }
 
     for slug, names in asked.items():
+        assert any(link["href"].startswith(PAGE) for link in page(f"/{slug}").all("a")), "before any answer, too"
         for name in names.split():
             assert f"]({PAGE}?about={name}#{name})" in contents.chapter(slug).text, (slug, name)
             met = page(f"{PAGE}?about={name}").one(class_="more").all("a", href=f"/{slug}")
