@@ -16,6 +16,7 @@ for (const kind of ["keydown", "keyup"]) addEventListener(kind, ({ repeat }) => 
 const words = (one) => one.textContent + [...one.querySelectorAll(".aside, .beyond")].map((line) => line.dataset.line); // and which lines are not shown
 htmx.registerExtension("words", {
   htmx_before_morph_node(_, { oldNode, newNode }) {
+    if (oldNode.isEqualNode(newNode)) return false;
     if (oldNode.matches(WORDS) && words(oldNode) !== words(newNode) && !oldNode.querySelector("[id], :focus")) oldNode.replaceChildren();
     if (oldNode.id === "board") for (const job of oldNode.querySelectorAll(".job")) job.remove(); // those of another run
   },

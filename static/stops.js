@@ -114,6 +114,7 @@ document.addEventListener("stage:go", ({ detail }) => {
   clearTimeout(settling);
   if (detail.by === "stop") return;
   if (detail.by !== "play") askedAt = detail.by === "answer" ? scrollY : null;
+  if (free) return;
   free = true;
   show();
 });
@@ -129,7 +130,9 @@ document.addEventListener("stage:link", ({ detail }) => {
   free = !stop; // a chart's run is no stop: it stays until the reader goes on
   show();
 });
-document.addEventListener("htmx:after:swap", show);
+// A step brings panels alone; the buttons come anew with another run, and the stops change when a question is answered.
+document.addEventListener("htmx:after:swap", ({ detail }) => detail.ctx.text.startsWith("<hx-partial") || show());
+new MutationObserver(show).observe($(".words"), { childList: true, subtree: true });
 
 document.addEventListener("click", ({ target }) => {
   const button = target.closest("#stops button");
