@@ -55,13 +55,14 @@ class Bar:
 
 @dataclass(slots=True)
 class Mark:
-    """Something that happened, on the bar of its row. `text` is drawn with it."""
+    """Something that happened, on the bar of its row. `text` is drawn with it, and `words` are heard in its place."""
 
     kind: str
     step: int
     at: float
     title: str
-    text: str = ""
+    text: str
+    words: str
 
 
 @dataclass(slots=True)
@@ -212,7 +213,8 @@ def cut(row: Row, step: int, axis: Axis) -> Drawn:
     """A row as it is at a step."""
     there = [bar for bar in row.bars if bar.since <= step < bar.gone]
     marks = row.marks[: bisect_right(row.marks, step, key=lambda mark: mark.step)]
-    bars, tracks = [*_stretches(there, marks, axis)], max((bar.track for bar in there), default=-1) + 1
+    bars = [*_stretches(there, marks, axis, has_gaps=row.group == "actor")]
+    tracks = max((bar.track for bar in there), default=-1) + 1
     signs = _stacked(marks, axis, [bar for bar in bars if bar.kind == "label" and tracks == 1])
     return Drawn(
         row.label,
@@ -226,7 +228,8 @@ def cut(row: Row, step: int, axis: Axis) -> Drawn:
     )
 
 
-def _stretches(bars: list[Bar], marks: list[Mark], axis: Axis) -> Iterator[Stretch]:
+def _stretches(bars: list[Bar], marks: list[Mark], axis: Axis, has_gaps: bool) -> Iterator[Stretch]:
+    """Only where a row `has_gaps` can a label stand beside its lease: in a job's it would seem to name the next bar."""
     edges = set[tuple[float, int]]()
     named = Counter((axis.place(bar.start), bar.track) for bar in bars if bar.kind == "label")
     begun = [bar.start for bar in bars if bar.kind == "leased"]
@@ -238,7 +241,7 @@ def _stretches(bars: list[Bar], marks: list[Mark], axis: Axis) -> Iterator[Stret
         brief = bar.end is not None and width < LEAST_LEASE
         if bar.kind == "label":
             room, width = width, round(LABEL_LEFT + CHAR_WIDTH * len(bar.title), 2)
-            if brief and named[left, bar.track] == 1:  # beside its lease, as far as nothing else is there
+            if brief and has_gaps and named[left, bar.track] == 1:  # as far as nothing else is there
                 room = taken[bisect_right(taken, left)] - left
             if room < width:
                 continue
@@ -290,15 +293,21 @@ def _near(places: dict[float, list[Mark]], left: float) -> float:
 
 
 def _words(bars: list[Bar], marks: list[Mark], axis: Axis) -> str:
-    said = [(bar.since, bar.title + _until(bar, axis)) for bar in bars if bar.kind in BARS]
-    said += [(mark.step, f"{mark.text or mark.kind} {_when(mark.at, axis.by_time)}") for mark in marks]
+    """The last things of a row, as they began. A wait that took no time is none."""
+    lasting = (bar for bar in bars if bar.kind in BARS and (bar.kind, bar.end) != ("waiting", bar.start))
+    said = [(mark.step, f"{mark.words} {_when(mark.at, axis.by_time)}") for mark in marks if mark.words]
+    said += [(bar.step, _how_long(bar, axis)) for bar in lasting]
     said.sort(key=lambda one: one[0])
-    earlier = f"{len(said) - MOST_WORDS} earlier; " if len(said) > MOST_WORDS else ""
+    earlier = f"the last {MOST_WORDS} of {len(said)} things: " if len(said) > MOST_WORDS else ""
     return earlier + "; ".join(words for _, words in said[-MOST_WORDS:])
 
 
-def _until(bar: Bar, axis: Axis) -> str:
-    return "" if bar.end is None or not axis.by_time else f" to {in_seconds(int(bar.end))}"
+def _how_long(bar: Bar, axis: Axis) -> str:
+    if bar.kind == "busy":  # its title is a sentence, with its time
+        return bar.title.removesuffix(".")
+    if bar.end == bar.start:
+        return " at ".join(bar.title.rsplit(" from ", 1))
+    return bar.title if bar.end is None or not axis.by_time else f"{bar.title} to {in_seconds(int(bar.end))}"
 
 
 def _when(at: float, by_time: bool) -> str:
@@ -345,8 +354,7 @@ class _Maker:
                 first[kind] = min(since, first.get(kind, NEVER))
         if "tick" in first:
             first["renew"] = min(first.pop("tick"), first.get("renew", NEVER))
-        for kind in ("label", "known"):
-            first.pop(kind, None)
+        first.pop("label", None)
         order = sorted(first, key=lambda kind: (BARS.index(kind) if kind in BARS else len(BARS), first[kind]))
         return Pieces(tuple(self.rows.values()), {kind: first[kind] for kind in order}, self.by_time, self.end)
 
@@ -359,10 +367,23 @@ class _Maker:
     def _at(self, step: Step) -> float:
         return step.at_ms if self.by_time else step.number - 0.5
 
-    def _mark(self, group: str, key: str | Job, step: Step, kind: str, text: str = "", at: float | None = None) -> None:
+    def _mark(
+        self,
+        group: str,
+        key: str | Job,
+        step: Step,
+        kind: str,
+        text: str = "",
+        at: float | None = None,
+        words: str | None = None,
+    ) -> None:
         title = f"t={in_seconds(step.at_ms)}, step {step.number}: {sentence(step.fact)}"
         at = self._at(step) if at is None else at
-        self._row(group, key, step).marks.append(Mark(kind, step.number, at, title, text))
+        mark = Mark(kind, step.number, at, title, text, kind if words is None else words)
+        self._row(group, key, step).marks.append(mark)
+
+    def _from(self, step: Step, start: float) -> str:
+        return f"from {in_seconds(int(start))}" if self.by_time else f"from step {step.number}"
 
     # Jobs: the lanes that they are in, and the leases of those who hold them
 
@@ -386,7 +407,7 @@ class _Maker:
 
     def _opens(self, job: Job, now: JobState, step: Step, start: float) -> None:
         row = self._row("job", job, step)
-        from_ = f"from {in_seconds(int(start))}" if self.by_time else f"from step {step.number}"
+        from_ = self._from(step, start)
         by = f" by {now.holder}, attempt {now.attempts}," if now.holder else ""
         self._open(job, row, Bar(now.lane, step.number, start, title=f"{now.lane}{by} {from_}"), step)
         if now.holder:
@@ -459,7 +480,7 @@ class _Maker:
                 if bar.kind == "leased":
                     self._ends(row, bar, step, self._at(step))
                     open.remove((row, bar))
-                    title = f"{bar.title}; {actor} is dead"
+                    title = f"{job.id} still leased to {actor}, who is dead, {self._from(step, self._at(step))}"
                     orphan = Bar("orphan", step.number, self._at(step), title=title, track=bar.track)
                     self._open(job, row, orphan, step)
 
@@ -472,12 +493,14 @@ class _Maker:
                 self._mark("job", fact.job, step, fact.label, at=at)
                 self._mark("actor", fact.holder, step, fact.label, at=at)
             case facts.Claimed():
-                self._mark("job", fact.job, step, fact.label, str(fact.attempt))
+                self._mark("job", fact.job, step, fact.label, str(fact.attempt), words="")  # its lease says it
             case facts.Effect():
-                self._mark("actor", fact.actor, step, fact.label)
+                self._mark("actor", fact.actor, step, fact.label, words=fact.what)
                 self.reached[fact.party, fact.what] += 1
-                again = self.reached[fact.party, fact.what] > 1
-                self._mark("party", fact.party, step, "again" if again else "reached", "again" if again else "")
+                if self.reached[fact.party, fact.what] > 1:
+                    self._mark("party", fact.party, step, "again", "again", words=f"again: {fact.what}")
+                else:
+                    self._mark("party", fact.party, step, "reached", words=fact.what)
             case facts.ClockMoved() if fact.doing or self.jobless:
                 if fact.doing:
                     row = self._row("actor", fact.actor, step)

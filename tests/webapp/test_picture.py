@@ -125,7 +125,11 @@ def test_a_lease_that_took_no_time_is_drawn_and_named():
     now = shown.x(30_000)
 
     assert [("leased", now, now)] == bars(shown["worker B"])
-    assert ["worker A", "worker B"] == [bar.title for bar in shown["job-1"].bars if bar.kind == "label"]
+    assert ["job-1"] == [bar.title for bar in shown["worker B"].bars if bar.kind == "label"]
+
+
+def test_in_a_jobs_row_no_worker_is_named_over_the_pause_that_follows_its_lease():
+    assert [] == [bar.title for bar in seen("retries")["job-1"].bars if bar.kind == "label"]
 
 
 def test_the_lease_of_a_dead_worker_runs_on_without_it():
@@ -458,7 +462,7 @@ def test_the_legend_names_what_is_drawn_and_nothing_else(run, page):
         shown = Seen(run.recording, number)
         drawn = {sign.kind for row in shown.rows for sign in row.signs}
         drawn |= {bar.kind.replace("tick", "renew") for row in shown.rows for bar in row.bars}
-        drawn -= {"edge", "label", "known"}
+        drawn -= {"edge", "label"}
         legend = page(run.address(each=1, step=number)).one(id="legend").all("li")
         named = {
             kind
@@ -466,6 +470,9 @@ def test_the_legend_names_what_is_drawn_and_nothing_else(run, page):
             if f"kind-{kind.replace(' ', '-')}" in [li.classes[0] for li in legend]
         }
         just_now = {bar.kind for row in shown.found.rows for bar in row.bars if bar.since <= number < bar.gone}
+        just_now |= {
+            "known" for row in shown.found.rows for bar in row.bars if bar.kind == "known" and bar.since <= number
+        }
 
         assert len(legend) == len(named) == len(shown.found.legend(number))
         assert drawn - {"more"} <= named
@@ -482,10 +489,17 @@ def test_what_is_to_come_is_covered_from_now_on(step, page):
 
 
 def test_the_words_of_a_row_say_what_happened_up_to_now():
-    words = seen("redelivery")["worker A"].words
+    shown, receipt = seen("redelivery", 13), "receipt for order 1001 sent to ada@example.com"
 
-    assert "job-1 leased, attempt 1, from 0s; worker A is dead to 30s" in words
-    assert "crash at 0s" in words
+    assert shown["job-1"].words.split("; ") == [
+        "leased by worker A, attempt 1, at 0s",
+        "job-1 still leased to worker A, who is dead, from 0s to 30s",
+        "lease expired at 30s",
+        "leased by worker B, attempt 2, from 30s",
+    ]
+    assert "crash at 0s" in shown["worker A"].words
+    assert f"{receipt} at 0s; again: {receipt} at 30s" == shown["Ada"].words
+    assert seen("retries")["job-1"].words.startswith("the last 6 of 12 things: ")
 
 
 def test_between_two_facts_only_what_covers_the_time_to_come_changes(played):
