@@ -109,7 +109,9 @@ async function fetchAhead(action, request) {
   try {
     const { ok, status, headers, text } = await read(await fetch(action, request));
     return ok && { status, headers, text: async () => text };
-  } catch { return null; } // then the press asks, and hears why there is no answer
+  } catch {
+    return null; // then the press asks, and hears why there is no answer
+  }
 }
 // What was fetched may ask what has been answered meanwhile.
 export function forgetAhead() {
@@ -212,7 +214,7 @@ document.addEventListener("htmx:after:swap", ({ detail: { ctx } }) => {
     history.replaceState(history.state, "", now.dataset.address);
   }
   if (!presenting()) keepInView(); // there it comes once all is fitted
-  if (ctx?.request) lookAhead();
+  if (ctx?.request) painted().then(lookAhead);
 });
 
 // What acts stays in view within its panel; the page itself never scrolls. All is measured before anything moves, for each
@@ -358,9 +360,11 @@ if (history.state?.over) addEventListener("DOMContentLoaded", () => {
 addEventListener("resize", () => document.documentElement.style.setProperty("--window", `${innerWidth}x${innerHeight}`));
 
 // Small things
-export function say(text) {
+// `more` is for those who do not see the page, where it stands anyway.
+export function say(text, more) {
   const status = $("#status");
   if (status) status.textContent = text;
+  if (more) status.append(Object.assign(document.createElement("span"), { className: "unseen", textContent: more }));
   clearTimeout(say.timer);
   say.timer = setTimeout(() => status && (status.textContent = ""), 4000);
 }

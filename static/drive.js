@@ -124,7 +124,7 @@ document.addEventListener("htmx:after:swap", () => {
   if (held && document.activeElement === document.body) document.getElementById(held)?.focus();
   const titles = tellGoals();
   const next = document.querySelector("#h-goal .title");
-  if (titles.length) say(`Goal reached: ${titles.join(" ")} ${next ? `Next: ${next.textContent}` : "All goals are reached."}`);
+  if (titles.length) say("Goal reached", `: ${titles.join(" ")} ${next ? `Next: ${next.textContent}` : "All goals are reached."}`);
 });
 tellGoals();
 

@@ -145,7 +145,7 @@ document.addEventListener("click", async (event) => {
 });
 
 const closed = $('#unfold[data-open="0"]:not([hidden]) a');
-if (closed && kept(OPEN)) show(closed.href.split("#")[0], { replace: "true" });
+if (closed && kept(OPEN)) show(closed.href.split("#")[0] + (kept("future") && !location.search ? "&future=1" : ""), { replace: "true" });
 
 // What tells the end of the run comes when it is asked for.
 document.addEventListener("toggle", ({ target }) => {

@@ -2,7 +2,7 @@
 // a #transport with links to the step before and the next one. What is around is fetched ahead, so that a run which is shown
 // can be stepped through while the server is away. `show` is for whoever else drives the view.
 
-import { go, mayGoOn, say, unreached } from "./app.js";
+import { go, keep, kept, mayGoOn, say, unreached } from "./app.js";
 import { fit, refit } from "./fit.js";
 import "./drive.js"; // a chapter that is driven by hand may come into this page later
 
@@ -17,18 +17,16 @@ const SIZES = [-2, -1, 0, 1, 2];
 function resize(size) {
   size = Math.min(Math.max(size, SIZES[0]), SIZES.at(-1));
   root.dataset.size = size;
-  try { localStorage.setItem("present-size", size); } catch { /* refused: then it counts for this page alone */ }
+  keep("present-size", size);
   refit();
-}
-function kept() {
-  try { return Number(localStorage.getItem("present-size")) || 0; } catch { return 0; }
 }
 
 // Dark or light, whatever the system has
 function recolour() {
   const dark = root.dataset.theme ? root.dataset.theme === "dark" : matchMedia("(prefers-color-scheme: dark)").matches;
-  root.dataset.theme = dark ? "light" : "dark";
+  keep("present-theme", root.dataset.theme = dark ? "light" : "dark");
 }
+if (kept("present-theme")) root.dataset.theme = kept("present-theme");
 
 // The toolbar is there while the mouse moves.
 let resting;
@@ -37,6 +35,17 @@ addEventListener("mousemove", () => {
   clearTimeout(resting);
   resting = setTimeout(() => root.classList.remove("pointing"), 2500);
 });
+
+// A button that was clicked gives up the focus at the next key: with it the toolbar would come back and stay, and the space bar
+// would press it again. Who uses Tab wants both.
+let clicked = false;
+addEventListener("pointerdown", () => (clicked = true), true);
+function focused({ key, target }) {
+  if (key === "Tab") clicked = false;
+  if (!clicked || key === "Enter" || !target.closest("#transport *, .drive *")) return target;
+  target.blur();
+  return document.body;
+}
 
 // One panel after the other
 let large = null; // the id of its heading: the panel itself comes anew with a step
@@ -280,6 +289,7 @@ const KEYS = {
   },
 };
 function draw(colour) {
+  if ($(".tape")) $("#t-play").click(); // nobody would see how it goes on
   $("#curtain").className = colour;
   $("#curtain").hidden = false;
 }
@@ -295,15 +305,19 @@ async function jump(number) {
   number = Math.min(Math.max(number, 1), end);
   if (within && known.has(number) && mayGoOn()) return showStep(number);
   address.searchParams.set("step", number);
-  const beyond = end === Infinity && (await head(address))?.status === 404;
-  go(address, { to: beyond ? "last" : number });
+  const there = await head(address);
+  const next = within && steps.find((known) => known >= number);
+  if (!there && next) return showStep(next); // without a server the next stop stands for a step that is joined to one
+  go(address, { to: there?.status === 404 ? "last" : number });
 }
-// How many steps a run has is not told before its end: where it is not known, the server is asked whether there is that one.
+// How many steps a run has is not told before its end, so the server is asked whether there is that one.
 const head = (address) => fetch(address, { method: "HEAD" }).catch(() => null);
 
 document.addEventListener("keydown", (event) => {
-  const { key, target, repeat } = event;
+  const { key, repeat } = event;
+  const target = focused(event);
   if (event.ctrlKey || event.metaKey || event.altKey || ["Shift", "CapsLock"].includes(key)) return;
+  if (key !== "Escape") leaving = -Infinity;
   const handled = () => {
     event.preventDefault();
     event.stopImmediatePropagation();
@@ -314,7 +328,7 @@ document.addEventListener("keydown", (event) => {
   }
   if (key === "Escape" && !target.closest("dialog[open]")) {
     handled();
-    return digits ? type("") : KEYS.Escape();
+    return repeat || (digits ? type("") : KEYS.Escape());
   }
   if (typing(target)) {
     if (key === "Enter" && target.matches("#parameters select")) {
@@ -362,6 +376,12 @@ document.addEventListener("click", ({ target }) => {
   else if (target.closest("#t-full")) document.fullscreenElement ? document.exitFullscreen() : root.requestFullscreen?.();
 });
 
+// Paper says how many steps there are, which the screen does not.
+addEventListener("beforeprint", () => {
+  const { dataset } = $("#transport");
+  if (!slide() && whole && source() === from) dataset.paper = dataset.paper.replace(/step \d+$/, `$& of ${place().steps.at(-1)}`);
+});
+
 // Another run goes on at the step that is shown, if it has so many.
 document.addEventListener("submit", async (event) => {
   const form = event.target.closest("#parameters");
@@ -381,5 +401,5 @@ document.addEventListener("submit", async (event) => {
   form.requestSubmit();
 }, { capture: true });
 
-resize(kept());
+resize(Number(kept("present-size")) || 0);
 fetchAround();

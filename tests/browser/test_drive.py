@@ -147,6 +147,14 @@ def test_a_hint_says_what_to_press_and_stays_beside_the_play(open_page, screen) 
         expect(page.locator(".goal-hint p")).to_be_hidden()  # it is the next goal's
 
 
+@pytest.mark.parametrize("size", [SIZES["laptop"], SIZES["tablet"]], ids=["laptop", "tablet"])
+def test_an_open_hint_leaves_the_buttons_that_it_names_in_view(open_page, size) -> None:
+    page = open_page(f"{EMPTY}&goal=back-after-a-crash", **window(size))
+    page.locator(".goal-hint > summary").click()
+
+    assert page.locator("#d-enqueue-receipt, #d-crash-a, #g-clock .button").evaluate_all(COVERED) == []
+
+
 @each_way
 def test_one_switch_shows_all_buttons(open_page, screen) -> None:
     page = open_page(f"/{SLUG}")
@@ -347,6 +355,7 @@ def test_a_note_on_a_phone_takes_no_tap(open_page) -> None:
         expect(page.locator(".sentence")).to_contain_text(sentence)
     note = page.locator("#status")
     expect(note).to_contain_text("Goal reached")
+    assert note.bounding_box()["height"] < 50, "one line: the rest is heard"
     assert "none" == note.evaluate("one => getComputedStyle(one).pointerEvents")
     page.locator(".prose p").last.scroll_into_view_if_needed()
     lab, said = page.locator("#lab").bounding_box(), note.bounding_box()

@@ -375,3 +375,15 @@ def test_on_a_phone_an_answer_does_not_cover_the_heading_that_one_goes_to(open_p
     page.get_by_role("link", name="What it means").click()
 
     expect(page.locator(".outcome")).to_be_hidden()
+
+
+def test_who_has_asked_for_everything_and_for_whole_runs_gets_both_on_the_next_page(open_page) -> None:
+    page = open_page("/retries")
+    page.get_by_role("link", name="Show everything").click()
+    expect(page.locator(".gate.folded")).to_have_count(0)
+    page.get_by_role("link", name="Show the whole run").click()
+    expect(page.get_by_role("link", name="Only up to now")).to_be_visible()
+    page.goto("/outbox")
+
+    expect(page.locator(".gate.folded")).to_have_count(0)
+    expect(page.get_by_role("link", name="Only up to now")).to_be_visible()

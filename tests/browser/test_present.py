@@ -89,6 +89,67 @@ def test_the_buttons_come_with_the_mouse_and_go_when_it_rests(open_page, screen)
         page.wait_for_function(f"() => !!document.fullscreenElement === {is_full}")
 
 
+@pytest.mark.parametrize(
+    ("run", "button", "bar"),
+    [("/redelivery?step=2", "#t-full", "#transport"), ("/job-queue?ops=enqueue&step=1", "#d-undo", "#drive")],
+)
+def test_a_button_that_was_clicked_does_not_come_back_with_the_clicker(open_page, run, button, bar) -> None:
+    page = open_page(f"{run}&view=present")
+    page.mouse.move(300, 300)
+    page.locator(button).click()
+    page.keyboard.press("z")
+
+    expect(page.locator(bar)).to_have_css("opacity", "0")
+    page.locator(f"{bar} a").first.focus()
+    page.keyboard.press("Tab")
+    page.keyboard.press("z")
+    expect(page.locator(f"{bar} :focus")).to_have_count(1)
+    expect(page.locator(bar)).to_have_css("opacity", "1")
+
+
+def test_escape_leaves_only_when_it_is_pressed_twice_in_a_row(open_page) -> None:
+    page = open_page("/redelivery?step=2&view=present")
+    page.locator("#t-view").evaluate("one => one.addEventListener('click', () => (window.left = true))")
+    for key in ("Escape", "PageDown"):
+        page.keyboard.press(key)
+    for _ in range(3):  # held
+        page.keyboard.down("Escape")
+    page.keyboard.up("Escape")
+
+    at_step(page, 3)
+    assert not page.evaluate("window.left")
+
+
+def test_a_play_waits_behind_the_black_screen(open_page) -> None:
+    page = open_page("/retries?receipts=50&step=3&view=present&play=1&pace=2000")
+    page.keyboard.press("b")
+
+    expect(page.locator("#t-play")).to_contain_text("Play")
+    expect(page.locator(".tape")).to_have_count(0)
+
+
+@pytest.mark.parametrize(("width", "height"), [(1920, 1080), (1024, 768), (1280, 587), (390, 844)])
+def test_the_list_of_keys_opens_at_its_beginning_and_is_whole_on_a_projector(open_page, width, height) -> None:
+    page = open_page("/redelivery?view=present", viewport={"width": width, "height": height})
+    page.keyboard.press("?")
+
+    expect(page.locator("#h-keys")).to_be_in_viewport(ratio=1)
+    assert width < height or page.locator("#keys").evaluate("one => one.scrollHeight <= one.clientHeight")
+
+
+def test_what_is_changed_is_said_in_whole_things_and_the_rest_is_counted(open_page) -> None:
+    run = "/retries?view=present&max_attempts=3&base_ms=2000&jitter=full"
+    page = open_page(run, viewport={"width": 1024, "height": 768})
+    changed = page.locator(".changed span")
+    is_whole = "one => one.scrollHeight <= one.clientHeight + 3 && one.scrollWidth <= one.clientWidth"
+
+    expect(changed).to_have_text(re.compile("Jitter Full: all random$"))
+    assert changed.evaluate(is_whole)
+    page.goto(f"{run}&queue=hardened&receipts=2&cap_ms=9000")
+    expect(changed).to_have_text(re.compile(r"; \d more$"))
+    assert changed.evaluate(is_whole)
+
+
 @on_each_screen(CALM)
 def test_each_key_does_what_it_says_whatever_has_the_focus(open_page, screen) -> None:
     page = open_page("/retries?view=present&step=3", errors=("404",))  # a step that there is not may be asked for
@@ -119,6 +180,7 @@ def test_each_key_does_what_it_says_whatever_has_the_focus(open_page, screen) ->
     for theme in ("dark", "light"):
         press("d")
         expect(root).to_have_attribute("data-theme", theme)
+        page.reload()
         expect(root).to_have_css("color-scheme", theme)
 
     press("z")
@@ -232,6 +294,16 @@ def test_a_run_that_is_shown_goes_on_and_back_while_the_server_is_away(open_page
     expect(page.locator("#unreached")).to_have_text("")
 
 
+def test_without_a_server_a_step_that_is_joined_to_another_leads_to_the_next_stop(open_page) -> None:
+    page = open_page("/redelivery?step=2&view=present", errors=("ERR_", "Failed to fetch"))
+    page.wait_for_load_state("networkidle")
+    page.context.set_offline(True)
+    for key in ("9", "Enter"):
+        page.keyboard.press(key)
+
+    at_step(page, 10)
+
+
 @on_each_screen()
 def test_so_does_a_page_in_parts(open_page) -> None:
     page = open_page("/testing?view=present&part=promises", errors=("ERR_", "Failed to fetch"))
@@ -266,6 +338,17 @@ def test_paper_says_what_it_shows(open_page) -> None:
     page.locator(".gate.folded b").first.scroll_into_view_if_needed()  # paper asks, too
     tops = [one.bounding_box()["y"] for one in page.locator("#board > h2, #board .lane").all()]
     assert len(tops) == 6 and tops == sorted(tops)
+
+
+def test_paper_has_the_number_of_steps_which_the_screen_keeps_to_itself(open_page) -> None:
+    page = open_page("/retries?view=present&step=14")
+    page.wait_for_load_state("networkidle")
+    expect(page.locator("#transport")).to_have_attribute("data-paper", "Retries with backoff, step 14")
+    for _ in range(2):
+        page.pdf()
+
+    page.emulate_media(media="print")
+    assert "step 14 of 28 (" in page.locator("#transport").evaluate(SAID)[0]
 
 
 def test_a_slip_in_the_form_is_said_and_ends_nothing(open_page) -> None:

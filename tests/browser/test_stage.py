@@ -32,6 +32,14 @@ def test_the_stage_stays_in_view_beside_the_text_or_above_it_and_has_all_panels(
         expect(page.locator(panel)).to_be_in_viewport()
 
 
+@pytest.mark.parametrize(("width", "is_beside"), [(1023, False), (1024, True)])
+def test_the_text_is_beside_the_stage_from_1024_pixels(open_page, width, is_beside) -> None:
+    page = open_page("/redelivery", viewport={"width": width, "height": 768})
+    stage, words = page.locator("#lab").bounding_box(), page.locator(".words").bounding_box()
+
+    assert is_beside == (words["x"] + words["width"] <= stage["x"])
+
+
 @on_each_screen(NO_SCRIPT, KEYBOARD, always="tablet-keyboard")
 def test_form_steps_in_words_and_formats_are_folded_into_the_stage(open_page, screen) -> None:
     page = open_page("/redelivery")
