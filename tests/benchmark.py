@@ -845,6 +845,7 @@ def measure_votes() -> list[dict[str, Any]]:
 
 LONG_WALK = "/retries?receipts=50&provider_up_at_ms=10000"  # more steps than presses
 PRESSES, KEY_MS = 160, 60
+LOOK_MS = 400  # at a step, before the next press: what glides has arrived, and the next step is fetched
 BESIDE_PRESSES, BESIDE_MS = 40, 50  # in the speaker's window
 JOINING, JOIN_MS = 5, 3_000  # phones that come to a class, one after the other
 PAINTS = """() => {
@@ -861,8 +862,8 @@ PAINTS = """() => {
 
 
 def measure_keys() -> list[dict[str, Any]]:
-    """From the press of an arrow key to the step on the screen, in ms, one press after the other; and how many of as
-    many presses without a wait are lost. Nothing where there is no Chromium."""
+    """From the press of an arrow key to the step on the screen, in ms, after a look at the step before and as soon as
+    that is painted; and how many of as many presses without a wait are lost. Nothing where there is no Chromium."""
     from playwright.sync_api import TimeoutError, sync_playwright
 
     names = ("chromium", "google-chrome", "chromium-headless-shell")
@@ -872,12 +873,8 @@ def measure_keys() -> list[dict[str, Any]]:
     with running(APPLICATION) as server, sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=path, args=["--no-sandbox", "--disable-gpu"])
         page = browser.new_page(viewport={"width": 1440, "height": 900})
-        page.goto(f"http://127.0.0.1:{server.port}{LONG_WALK}")
-        page.evaluate(PAINTS)
-        for nth in range(1, PRESSES + 1):
-            page.keyboard.press("ArrowRight")
-            page.wait_for_function("(count) => paints.length === count", arg=nth)
-        paints, steps = zip(*page.evaluate("() => paints"), strict=True)
+        paints, steps = _walk(page, f"http://127.0.0.1:{server.port}{LONG_WALK}", 0)
+        looked, _ = _walk(page, f"http://127.0.0.1:{server.port}{LONG_WALK}", LOOK_MS)
 
         page.goto(f"http://127.0.0.1:{server.port}{LONG_WALK}")
         for _ in range(PRESSES):
@@ -889,10 +886,22 @@ def measure_keys() -> list[dict[str, Any]]:
         beside = sorted(_beside(browser.new_page(), f"http://127.0.0.1:{server.port}/teach"))
         joined = _joined(browser, f"http://127.0.0.1:{server.port}")
         browser.close()
-    times = sorted(paints)
-    row = {"presses": PRESSES, "p50": percentile(times, 50), "p95": percentile(times, 95), "lost": lost}
+    row = {"presses": PRESSES, "p50": percentile(paints, 50), "p95": percentile(paints, 95), "lost": lost}
+    row |= {"looked p50": percentile(looked, 50), "looked p95": percentile(looked, 95)}
     row |= {"beside p50": percentile(beside, 50), "beside p95": percentile(beside, 95)}
     return [{**row, "longest join": max(joined)}]
+
+
+def _walk(page: Any, address: str, pause_ms: int) -> tuple[list[float], tuple[str, ...]]:
+    """The times from each press to its paint, sorted, and the steps that were shown."""
+    page.goto(address)
+    page.evaluate(PAINTS)
+    for nth in range(1, PRESSES + 1):
+        time.sleep(pause_ms / 1_000)
+        page.keyboard.press("ArrowRight")
+        page.wait_for_function("(count) => paints.length === count", arg=nth)
+    paints, steps = zip(*page.evaluate("() => paints"), strict=True)
+    return sorted(paints), steps
 
 
 def _joined(browser: Any, site: str) -> list[float]:
@@ -1116,6 +1125,7 @@ def report(found: dict[str, Any]) -> Iterator[str]:
         yield aim("answers that are not counted", rows[0]["browsers"] - rows[0]["counted"], 1, "")
     for row in found.get("keys", ()):
         yield f"from a key to the painted step: p50 {number(row['p50'])} ms, p95 {number(row['p95'])} ms"
+        yield f"the same after a look at each: p50 {number(row['looked p50'])} ms, p95 {number(row['looked p95'])} ms"
         yield aim("a key, p95", scaled(found, row["p95"]), KEY_MS)
         yield aim(f"of {row['presses']} quick presses lost", row["lost"], 1, "press")
         yield (

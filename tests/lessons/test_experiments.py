@@ -228,6 +228,14 @@ def test_a_backlog_of_3000_drains_as_the_text_says(ran):
         assert last == (ended if sent == 3_000 else "never")
 
 
+def test_the_text_says_who_protects_the_provider_with_the_time_that_a_mail_takes():
+    mail_ms, text = contents.section("sync-checkout").Params().mail_ms, contents.chapter("retries").text
+
+    assert "the number of your workers is such a limit" in text
+    assert f"needs {mail_ms} ms for a mail makes at most {1_000 // mail_ms} calls in a second" in text
+    assert f"three workers make {3 * 1_000 // mail_ms}," in text
+
+
 # Rows that commit late
 
 
