@@ -76,7 +76,7 @@ class Recorder:
         self.steps: list[Step] = []
         self.state = State()
         self.now: Callable[[], int] = lambda: 0
-        self._step_limit = step_limit
+        self.step_limit = step_limit
         self._watched: list[Watched] = []
         self._queues: dict[str, WatchedQueue] = {}
         self._databases: dict[str, WatchedConnection] = {}
@@ -94,7 +94,7 @@ class Recorder:
     @property
     def is_full(self) -> bool:
         """Whether the run was cut off."""
-        return len(self.steps) >= self._step_limit
+        return len(self.steps) >= self.step_limit
 
     # What a program says
 
@@ -103,7 +103,10 @@ class Recorder:
         self.record(facts.Printed, line)
 
     def also_print(self, line: str) -> None:
-        """A line of output that tells the last step: it belongs to that step and makes none of its own."""
+        """A line of output that tells the last step: it belongs to that step and makes none of its own, unless
+        that one has its line already."""
+        if not self.steps or self.steps[-1].printed is not None:
+            return self.print(line)
         self.steps[-1] = self.steps[-1]._replace(told=line)
 
     def effect(self, party: str, what: str, job: str | None = None) -> None:
@@ -240,12 +243,12 @@ class Recorder:
         if actor is None:
             world.refuse_the_dead()
             actor = world.current_actor()
+        at_ms = self.now()  # first: a clock that prints makes a step of its own
         if self.is_full:
             raise StepLimitReached
         number = len(self.steps) + 1
-        cut_off = number >= self._step_limit
-        fact = facts.CutOff(actor, None, self._step_limit) if cut_off else kind(actor, cause, *values)
-        at_ms = self.now()
+        cut_off = number >= self.step_limit
+        fact = facts.CutOff(actor, None, self.step_limit) if cut_off else kind(actor, cause, *values)
         calls = self._calls(sys._getframe(1))
         if inside is not None and not cut_off:
             calls = (*calls, inside)

@@ -4,6 +4,7 @@ import asyncio
 import dataclasses
 import importlib
 import importlib.util
+import io
 import json
 import linecache
 import sys
@@ -11,6 +12,7 @@ import time
 import traceback
 import types
 import warnings
+from contextlib import redirect_stderr, redirect_stdout, suppress
 from pathlib import Path
 
 STREAMS = sys.stdout, sys.stderr
@@ -20,6 +22,7 @@ FILE = "exercise.py"
 sys.dont_write_bytecode = False  # a run imports all anew, and nearly all of it is as it was
 sys.path.insert(0, str(HOME))
 OURS = "lessons", "webapp"
+LONGEST_LINE = 10_000  # characters: a print that never ends its line must come to the limit of output, too
 recorded = None  # the last run of a section, with what its stage needs
 stage = None  # is made when somebody looks
 
@@ -42,6 +45,44 @@ class Loop(asyncio.BaseEventLoop):
 
     def _write_to_self(self) -> None:
         """Nothing has to be woken: `select` never waits for anything but the time."""
+
+
+class Printer(io.TextIOBase):
+    """Where print() goes in a section's run: each line is a step, as if it were given to `lab.print`.
+
+    It is passed on at once, after what the run has printed before it: of one that has to be stopped nothing else is left.
+    """
+
+    def __init__(self, lab) -> None:
+        self.lab = lab
+        self.begun = ""  # a line that has no end yet
+        self.steps = self.characters = 0  # that are passed on
+        self.recording = False
+
+    def write(self, text: str) -> int:
+        if self.lab is None:  # somebody has kept it beyond its run, as logging does
+            return sys.stdout.write(text)
+        if not self.recording:  # a step asks the clock, in which a learner may print, too
+            *lines, self.begun = (self.begun + text).split("\n")
+            for line in lines:
+                self._step(line)
+            if len(self.begun) > LONGEST_LINE:
+                self.end_line()
+        return len(text)
+
+    def end_line(self) -> None:
+        if self.begun:
+            self.write("\n")
+
+    def _step(self, line: str) -> None:
+        self.recording = True
+        try:
+            self.lab.print(line)
+        finally:
+            self.recording = False
+        new = "".join(f"{step.printed}\n" for step in self.lab.steps[self.steps :] if step.printed is not None)
+        self.steps, self.characters = len(self.lab.steps), self.characters + len(new)
+        STREAMS[0].write(new)
 
 
 with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
@@ -87,7 +128,7 @@ def run(job: str) -> str:
     before = [(module, dict(vars(module))) for module in list(sys.modules.values()) if _is_pythons(module)]
     try:
         if asked.get("section"):
-            _section(importlib.import_module(asked["section"]), asked)
+            _section(asked)
         else:
             _program(asked["source"])
             if asked.get("check"):
@@ -139,26 +180,33 @@ def _program(source: str) -> None:
             raise
 
 
-def _section(program: types.ModuleType, asked: dict) -> None:
+def _section(asked: dict) -> None:
     """Run it. What it prints is printed, and all its steps can be looked at, even if it breaks off."""
     global recorded
     params = importlib.import_module("lessons.params")
-    fields = {field.name for field in params.fields(program.Params)}  # a learner may have taken one away
-    given = {name: text for name, text in asked["params"].items() if name in fields}
-    values = params.read(program.Params, given)
     recorder = importlib.import_module("lessons.run.recorder")
     words = importlib.import_module("lessons.run.words")
-    lab = recorder.Recorder(getattr(program, "STEP_LIMIT", recorder.STEP_LIMIT))
+    lab, values = recorder.Recorder(), None
+    printer = Printer(lab)
     try:
-        program.run(values, lab)
-        lab.look_behind()
+        with redirect_stdout(printer), redirect_stderr(printer):
+            program = importlib.import_module(asked["section"])  # which may print already
+            lab.step_limit = getattr(program, "STEP_LIMIT", lab.step_limit)
+            fields = {field.name for field in params.fields(program.Params)}  # a learner may have taken one away
+            given = {name: text for name, text in asked["params"].items() if name in fields}
+            values = params.read(program.Params, given)
+            program.run(values, lab)
+            lab.look_behind()
     except recorder.StepLimitReached:
         pass
     finally:
+        with suppress(recorder.StepLimitReached, recorder.Crash):
+            printer.end_line()
+        printer.lab = None
         lab.close()
         recording = lab.recording(limit_reached=lab.is_full)
-        print(words.as_text(recording), end="")
-        if recording.steps:
+        print(words.as_text(recording)[printer.characters :], end="")
+        if recording.steps and values is not None:
             shown = {"title": asked.get("title", ""), "original": asked.get("original", [])}
             recorded = {"program": program, "values": values, "recording": recording, **shown}
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from lessons import contents
-from lessons.run.recorder import record
+from lessons.run.recorder import STEP_LIMIT, record
 from webapp import edited
 
 RUNNER = Path(__file__).parents[2] / "static/py/runner.py"
@@ -48,7 +48,9 @@ def browser(app, tmp_path_factory):
         command = [sys.executable, "-S", "-c", LOOKS]
         done = subprocess.run(command, input=json.dumps([job, *queries]), cwd=home, capture_output=True, text=True)
         assert (0, "") == (done.returncode, done.stderr)
-        return json.loads(done.stdout.partition("\0")[2])
+        output, _, told = done.stdout.partition("\0")
+        result, *moments = json.loads(told)
+        return [{**result, "output": output}, *moments]
 
     return run
 
@@ -94,6 +96,55 @@ def test_a_program_that_does_nothing_has_no_moment(browser):
 
     assert (0, None) == (result["steps"], shown)
     assert "ZeroDivisionError" in result["error"]
+
+
+def doing(*lines):
+    """The change by which the program of /redelivery does nothing else than that, with its clock and queue."""
+    return lambda text: text[: text.index("    sent = []")] + "".join(f"    {line}\n" for line in lines)
+
+
+def printed(read, moment):
+    return [line.text for line in read(moment["html"]).one(id="log").all("li")]
+
+
+def test_a_plain_print_is_a_step_at_which_the_run_goes_another_way(browser, read):
+    result, shown = browser("redelivery", lambda text: text.replace("sent = []", "sent = []; print('MINE')"), "step=1")
+
+    assert "MINE\n" + contents.section("redelivery").expected == result["output"]
+    assert ["MINE"] == printed(read, shown)
+    assert 1 == shown["first"]
+
+
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [
+        (["lab.print('a')", "print(1, 2, sep='-')", "lab.print('b')"], ["a", "1-2", "b"]),
+        (["print('a', end='')", "print('b\\nc')", "print('d', end='')"], ["ab", "c", "d"]),
+        (["import sys", "print('a', file=sys.stderr, flush=True)"], ["a"]),
+        (["print('a')", "lab.also_print('b')"], ["a", "b"]),
+        (["print('a', end='')", "1 / 0"], ["a"]),
+        (["with lab.acting('A'):", "    try: lab.crash('now')", "    finally: print('a')", "print('b')"], ["b"]),
+        (["print('b')\nprint('a')"], ["a", "b"]),  # as it is imported
+        (["lab.now = lambda: print('a') or 0", "print('b')"], ["b"]),
+    ],
+)
+def test_each_printed_line_comes_once_and_in_its_order(browser, read, lines, expected):
+    result, shown = browser("redelivery", doing(*lines), "step=99")
+
+    assert expected == result["output"].splitlines() == printed(read, shown)
+
+
+def test_printing_without_an_end_is_cut_off_like_any_run(browser):
+    (result,) = browser("redelivery", doing("while True: print('a')"))
+
+    assert (None, STEP_LIMIT) == (result["error"], result["steps"])
+    assert ["a"] * (STEP_LIMIT - 1) == result["output"].splitlines()[:-1]
+
+
+def test_a_line_without_an_end_is_passed_on_in_pieces(browser):
+    (result,) = browser("redelivery", doing("for _ in range(30): print('a' * 1_000, end='')"))
+
+    assert [11_000, 11_000, 8_000] == [len(line) for line in result["output"].splitlines()]
 
 
 def story(*lines):
