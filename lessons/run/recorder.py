@@ -96,18 +96,18 @@ class Recorder:
         """Whether the run was cut off."""
         return len(self.steps) >= self.step_limit
 
-    # What a program says
+    # What a program says. A learner's may say it with any value, which is then told as print would tell it.
 
     def print(self, line: str) -> None:
         """A line of the program's output."""
-        self.record(facts.Printed, line)
+        self.record(facts.Printed, str(line))
 
     def also_print(self, line: str) -> None:
         """A line of output that tells the last step: it belongs to that step and makes none of its own, unless
-        that one has its line already."""
-        if not self.steps or self.steps[-1].printed is not None:
+        that one is a printed line itself."""
+        if not self.steps or isinstance(self.steps[-1].fact, facts.Printed):
             return self.print(line)
-        self.steps[-1] = self.steps[-1]._replace(told=line)
+        self.steps[-1] = self.steps[-1]._replace(told=str(line))
 
     def effect(self, party: str, what: str, job: str | None = None) -> None:
         """Something happens outside that nobody can undo, such as a receipt that is sent.
@@ -115,22 +115,22 @@ class Recorder:
         It is done for the job that the actor claimed last, or for the one of that id among those in its hands.
         """
         found, cause = self._at_work_on(job)
-        self.record(facts.Effect, party, what, found, cause=cause)
+        self.record(facts.Effect, str(party), str(what), found, cause=cause)
 
     def refusal(self, party: str, answer: str, outcome: str) -> None:
         """An outside party answers with an error, and so there is that outcome."""
         found, cause = self._at_work_on()
-        self.record(facts.Refused, party, answer, outcome, "", found, cause=cause)
+        self.record(facts.Refused, str(party), str(answer), str(outcome), "", found, cause=cause)
 
     def unreachable(self, party: str, attempt: str) -> None:
         """An outside party does not answer at all, as one attempts to "publish outbox-1"."""
         found, cause = self._at_work_on()
-        self.record(facts.Refused, party, "", "", attempt, found, cause=cause)
+        self.record(facts.Refused, str(party), "", "", str(attempt), found, cause=cause)
 
     def stand_by(self, why: str, made: object = None) -> None:
         """The actor has nothing to do. A function that only says so is not what acts: its caller is, and within it the
         constructor of what was just `made`."""
-        self.record(facts.StoodBy, why)
+        self.record(facts.StoodBy, str(why))
         calls = self.steps[-1].calls[:-1] or self.steps[-1].calls
         code = getattr(type(made).__init__, "__code__", None)
         if code and (inside := place(code.co_filename, code.co_firstlineno)):
@@ -145,12 +145,12 @@ class Recorder:
 
     def acting(self, actor: str) -> AbstractContextManager[None]:
         """Who does what happens in this block. A crash ends the block and goes no further."""
-        return world.acting(actor)
+        return world.acting(str(actor))
 
     @contextmanager
     def doing(self, what: str) -> Iterator[None]:
         """What the actor does while the clock moves in this block: "renders the invoice"."""
-        before = _doing.set(what)
+        before = _doing.set(str(what))
         try:
             yield
         finally:
@@ -187,6 +187,7 @@ class Recorder:
 
     def watch(self, queue: Q, name: str = "jobs") -> Q:
         """The same queue; each call of its methods is a step. ValueError if there is one of that name."""
+        name = str(name)
         if name in self._queues:
             raise ValueError(f"a queue named {name!r} is watched already")
         state = self.state.by_name[name] = QueueState(name)
@@ -196,6 +197,7 @@ class Recorder:
 
     def connect(self, name: str = "database") -> WatchedConnection:
         """A new SQLite database in memory, in autocommit mode; each statement is a step."""
+        name = str(name)
         if name in self._databases:
             name = f"{name} {len(self._databases) + 1}"
         connection = sqlite3.connect(":memory:", isolation_level=None, factory=WatchedConnection)
@@ -285,7 +287,7 @@ class Recorder:
 
     def _crashed(self, how: str) -> None:
         job, cause = self._at_work_on()
-        step = self.record(facts.Crashed, how, job, cause=cause)
+        step = self.record(facts.Crashed, str(how), job, cause=cause)
         for held, _ in self._in_hand.pop(self.actor, {}):
             now = self.state.job(held)
             if now is not None and now.holder == self.actor:

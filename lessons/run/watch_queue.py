@@ -52,7 +52,7 @@ class WatchedQueue:
             now_ms, state.enqueued = log.now(), state.enqueued + 1
             lane = "leased" if job.leased_until_ms > now_ms else "delayed" if job.run_at_ms > now_ms else "waiting"
             facts_of = (job.attempts, job.run_at_ms, job.leased_until_ms, None, job.last_error)
-            state.add(JobState(job.id, job.type, lane, *facts_of))
+            state.add(JobState(job.id, str(job.type), lane, *facts_of))
             self._comes(job.id)
 
     def close(self) -> None:
@@ -75,9 +75,9 @@ class WatchedQueue:
         run_at_ms = self.queue.jobs[id].run_at_ms
         if self._dead[id] and self._dead[id] > sum(letter.id == id for letter in self.queue.dead):
             self._dead[id] -= 1  # somebody took the letter out by hand
-            self._moves(facts.Replayed, job, type, run_at_ms, True, cause=since, inside=inside)
+            self._moves(facts.Replayed, job, str(type), run_at_ms, True, cause=since, inside=inside)
         else:
-            self._moves(facts.Enqueued, job, type, run_at_ms, run_at_ms > self.log.now(), inside=inside)
+            self._moves(facts.Enqueued, job, str(type), run_at_ms, run_at_ms > self.log.now(), inside=inside)
         return id
 
     def claim(self) -> Any:
@@ -95,7 +95,7 @@ class WatchedQueue:
         if claimed.token != claimed.id:
             self._ids[claimed.token], self._tokens[claimed.id] = claimed.id, claimed.token
         job, since = self.job(claimed.id), self._since.get(claimed.id)
-        leased = (claimed.type, claimed.attempts, claimed.leased_until_ms, claimed.run_at_ms)
+        leased = (str(claimed.type), claimed.attempts, claimed.leased_until_ms, claimed.run_at_ms)
         step = self._moves(facts.Claimed, job, *leased, cause=since, inside=inside)
         self.log.takes_in_hand(job, claimed.token, step)
         return claimed
@@ -136,6 +136,7 @@ class WatchedQueue:
 
     def fail(self, token: str, error: str, permanent: bool = False) -> str:
         job, holder, in_queue = self._reported(token)
+        error = str(error)  # a learner hands over the exception itself
         attempts = (self.queue.jobs[job.id].attempts, self._failures(self.queue.jobs[job.id])) if in_queue else ()
         outcome, inside = self._call("fail", token, error, permanent)
         cause, limit = self._let_go(job, token), self.queue.options.max_attempts
@@ -176,18 +177,18 @@ class WatchedQueue:
         return released
 
     def replay(self, id: str) -> bool:
-        replayed, inside = self._call("replay", id)
+        replayed, inside = self._call("replay", _text("an id", id))
         job, since = self.job(id), self._since.get(id)
         if replayed:
             now = self.queue.jobs[id]
             self._dead[id] -= 1
-            self._moves(facts.Replayed, job, now.type, now.run_at_ms, False, cause=since, inside=inside)
+            self._moves(facts.Replayed, job, str(now.type), now.run_at_ms, False, cause=since, inside=inside)
         else:
             self.log.record(facts.NoSuchLetter, job, "replay", cause=since, inside=inside)
         return replayed
 
     def discard(self, id: str) -> bool:
-        discarded, inside = self._call("discard", id)
+        discarded, inside = self._call("discard", _text("an id", id))
         if discarded:
             self._dead[id] -= 1
             self._moves(facts.Discarded, self.job(id), cause=self._since.get(id), inside=inside)
@@ -272,7 +273,7 @@ class WatchedQueue:
 
     def _reported(self, token: str) -> tuple[Job, str | None, bool]:
         """The job that a report is about, who else holds it, and whether it is in the queue."""
-        job = self.job(self._ids.get(token, token))
+        job = self.job(self._ids.get(_text("a token", token), token))
         state = self.state.by_id.get(job.id)
         holder = state.holder if state is not None and state.lane == "leased" else None
         return job, holder if holder != self.log.actor else None, state is not None
@@ -324,3 +325,10 @@ class WatchedQueue:
         finally:
             sys.setprofile(outer if callable(outer) else None)  # cProfile's own object cannot be set again
             ran = None  # it leads back here: a circle that only Python's collector would find
+
+
+def _text(what: str, value: object) -> str:
+    """Refused at the call: anything else would break only when the run is drawn, far from the line that gave it."""
+    if not isinstance(value, str):
+        raise TypeError(f"{what} must be text, not {value!r}")
+    return value

@@ -156,6 +156,8 @@ class World:
 
     def start(self, name: str, actor: Actor) -> None:
         """Let an actor begin now, under that name; ValueError if one of that name is alive."""
+        if not isinstance(name, str):
+            raise TypeError(f"an actor's name must be text, not {name!r}")
         if self.is_alive(name):
             raise ValueError(f"{name} is at work already")
         life = self._begin(name, actor, copy_context())

@@ -147,6 +147,21 @@ def test_a_line_without_an_end_is_passed_on_in_pieces(browser):
     assert [11_000, 11_000, 8_000] == [len(line) for line in result["output"].splitlines()]
 
 
+@pytest.mark.parametrize("value", ["1001", "None", "ValueError('no')", "['a']"])
+def test_a_run_is_drawn_whatever_values_it_was_told_with(browser, read, value):
+    lines = [
+        f"v = {value}",
+        "lab.print(v); lab.stand_by(v); lab.also_print(v); lab.refusal(v, v, v); lab.unreachable(v, v)",
+        "lab.watch(which_queue.new('hardened', clock, options), v).enqueue(v, {}); lab.connect(v).execute('SELECT 1')",
+        "queue.enqueue(v, {}); queue.fail(queue.claim().token, v)",
+        "with lab.acting(v), lab.doing(v): clock.advance(1_000); queue.claim(); lab.effect(v, v); lab.crash(v)",
+    ]
+    result, *shown = browser("redelivery", doing(*lines), "step=8&each=1", "step=99")
+
+    assert None is result["error"]
+    assert str(eval(value)) in read(shown[-1]["html"]).one(id="effects").text
+
+
 def story(*lines):
     def run(values, lab):
         for line in lines:
