@@ -5,7 +5,8 @@ import { visit } from "./app.js";
 
 const figure = document.querySelector(".showcase");
 const button = figure.querySelector("#showcase-play");
-const [begins, STEP_MS] = [button.textContent, 700];
+const [icon, words] = [button.querySelector("use"), button.lastChild];
+const [begins, STEP_MS] = [words.data, 700];
 let playing = null; // what stops it
 
 async function show(address, stopped) {
@@ -16,7 +17,7 @@ async function show(address, stopped) {
 }
 
 async function play(stopped) {
-  figure.style.height = `${figure.offsetHeight}px`; // the text below stays where it is
+  figure.style.minHeight = `${figure.offsetHeight}px`; // the text below stays where it is
   for (let address = figure.dataset.from; address; ) {
     address = await show(address, stopped);
     await new Promise((done) => setTimeout(done, STEP_MS));
@@ -28,7 +29,8 @@ button.addEventListener("click", async (event) => {
   event.preventDefault();
   if (playing) return stop();
   const { signal } = (playing = new AbortController());
-  button.textContent = "Stop";
+  button.style.minWidth = `${button.getBoundingClientRect().width}px`; // and so does the sentence beside it
+  label("pause", "Stop");
   await play(signal).catch(() => signal.aborted || visit(button));
   if (!signal.aborted) stop();
 });
@@ -36,5 +38,10 @@ button.addEventListener("click", async (event) => {
 function stop() {
   playing.abort();
   playing = null;
-  button.textContent = begins;
+  label("play", begins);
+}
+
+function label(name, text) {
+  icon.setAttribute("href", `#i-${name}`);
+  words.data = text;
 }

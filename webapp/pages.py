@@ -9,7 +9,7 @@ from markupsafe import Markup
 
 from lessons import contents, excerpts, params
 from lessons.predictions import SKIP
-from lessons.run.facts import Claimed
+from lessons.run.facts import Acked
 from webapp import asking, learners, mission, moment, parts, prose, slides, so_far
 from webapp.asked import BadQuery, asked, chapter_of, moment_of, only_form
 from webapp.here import Asked
@@ -26,7 +26,8 @@ def index() -> str:
     slug, changed = contents.PLAYED_FIRST
     section = contents.section(slug)
     run = moment_of(section, replace(section.Params(), **changed))
-    shown = run.at(next(s.number for s in reversed(run.recording.steps) if isinstance(s.fact, Claimed)))
+    # With the last ack the picture has all its rows and marks, so it needs no more room when the run is played.
+    shown = run.at(next(s.number for s in reversed(run.recording.steps) if isinstance(s.fact, Acked)))
     return render_template(
         "index.html",
         chapters=contents.chapters(),

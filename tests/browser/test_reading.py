@@ -17,6 +17,23 @@ def test_the_run_of_the_start_page_plays_where_it_stands(open_page) -> None:
     assert "/" == page.evaluate("location.pathname")
 
 
+@on_each_screen(always="desktop phone")
+def test_the_run_of_the_start_page_has_room_up_to_its_end_and_its_button_keeps_an_icon(open_page) -> None:
+    page = open_page("/")
+    button, figure = page.locator("#showcase-play"), page.locator(".showcase")
+    figure.evaluate("""one => {
+      globalThis.heights = new Set([one.scrollHeight]);
+      new MutationObserver(() => heights.add(one.scrollHeight)).observe(one, { childList: true, subtree: true });
+    }""")
+    button.click()
+    expect(button).to_have_text("Stop")
+    expect(button.locator("svg")).to_be_visible()
+    expect(button).to_have_text("Play this run", timeout=60_000)
+
+    expect(button.locator("svg")).to_be_visible()
+    assert [figure.evaluate("one => one.clientHeight")] == page.evaluate("[...heights]")
+
+
 def test_a_page_that_fits_the_screen_is_seen_only_once_something_was_done_on_it(open_page) -> None:
     page = open_page("/quiz", viewport={"width": 1280, "height": 1600})
     expect(page.locator("#onward")).to_be_in_viewport()

@@ -74,7 +74,7 @@ def test_a_long_page_lists_its_headings(page):
     assert [] == page("/quiz").all("nav", class_="toc")
 
 
-def test_the_contents_page_has_a_run_to_play_that_answers_no_question(page):
+def test_the_contents_page_has_a_run_to_play_that_asks_no_question(page):
     figure = page("/").one(class_="showcase")
     played = page(figure.one(id="showcase-play")["href"])
     begins = page(figure["data-from"])
@@ -83,6 +83,24 @@ def test_the_contents_page_has_a_run_to_play_that_answers_no_question(page):
     assert played.all(class_="tape")
     assert "1" == begins.one(id="transport")["data-step"]
     assert [] == played.all(id="ask")
+
+
+def test_the_run_of_the_contents_page_answers_no_question(page):
+    shown = page(page("/").one(class_="showcase")["data-from"])
+    said = [page("/").one(class_="showcase").text, shown.one(id="now").text]
+    while "aria-disabled" not in (onwards := shown.one(id="t-next")).attrs:
+        shown = page(onwards["href"])
+        said += [shown.one(id=part).text for part in ("now", "picture")]
+    slug, changed = contents.PLAYED_FIRST
+    first = contents.section(slug)
+    played = {(step.at_ms, sentence(step.fact)) for step in first.record(first.Params(**changed)).steps}
+
+    for section in contents.sections():
+        for one in section.predictions:
+            answer = section.record(one.params).steps[one.shown_at - 1]
+            telling = rf"\b({'|'.join(map(re.escape, one.telling.split(' | ')))})\b"
+            assert (answer.at_ms, sentence(answer.fact)) not in played, one.name
+            assert [] == re.findall(telling, " ".join(said), re.IGNORECASE), one.name
 
 
 # Steps
