@@ -8,6 +8,7 @@ import { element, workbench } from "./workbench.js";
 
 const STILL = "The picture stays as it was.";
 const MOST = 1500; // lines that are compared: no run has more steps than recorder.STEP_LIMIT
+const BRIEF = 120; // characters of an error that the status has room for
 const root = document.querySelector("[data-program]");
 const $ = (id) => document.getElementById(id);
 const printedThere = [...document.querySelectorAll("#compare tbody td:nth-child(2)")].map((cell) => cell.textContent);
@@ -57,10 +58,12 @@ function show(result, output) {
   $("more").textContent = printed.length > MOST ? `Your program printed ${printed.length} lines; the first ${MOST} are compared.` : "";
   $("error").hidden = !result.error;
   $("error").textContent = result.error ?? "";
-  if (broke) return "Your program raised an error before it printed anything.";
+  if (result.error) {
+    const brief = result.brief.length > BRIEF ? `${result.brief.slice(0, BRIEF)}…` : result.brief;
+    return `${result.line ? `Line ${result.line}: ` : ""}${brief}${/[.?!…]$/.test(brief) ? "" : "."}`;
+  }
   const lines = different === 1 ? "1 printed line differs" : `${different} printed lines differ`;
-  const said = different ? `${lines} from the original's.` : "It printed the same as the original.";
-  return result.status === "error" ? `Your program raised an error. ${said}` : said;
+  return different ? `${lines} from the original's.` : "It printed the same as the original.";
 }
 
 // The stage
@@ -102,7 +105,7 @@ async function see(address, move = 0) {
     let found = await look(String(asked));
     if (!found && last && root.dataset.python === "ready" && (await run("", last)).steps) found = await look(String(asked));
     if (found?.html) await place(found);
-    else say("Your run is gone. Run it again.");
+    else say(found ? "This step of your run could not be drawn." : "Your run is gone. Run it again.");
   }
   drawing = false;
 }
@@ -159,6 +162,13 @@ function stage({ html, address, steps }) {
   return place({ html, address });
 }
 
+// The run before must not pass for one that cannot be drawn.
+function unstage() {
+  last = null;
+  $("w-yours").hidden = $("all-steps").hidden = true;
+  if (isYours()) go($("w-original").href);
+}
+
 try {
   draws(root.dataset.draws);
   const texts = await json(root.dataset.files);
@@ -178,6 +188,7 @@ try {
       params: JSON.parse(root.dataset.params),
       original: (told ??= await compared()),
       files: Object.fromEntries(Object.entries(changed).map(([name, text]) => [`lessons/${name}`, text])),
+      changed: Object.keys(changed).filter((name) => changed[name] !== texts[name]).map((name) => `lessons/${name}`),
     }),
     still: STILL,
     async show(result, output, job) {
@@ -185,9 +196,12 @@ try {
       if (!result.steps) return `${said} ${STILL}`;
       last = job;
       const found = await look(isYours() || !location.hash ? `step=${at().step}` : query(location.hash));
-      if (!found?.html) return `${said} It could not be drawn${found?.error ? `: ${found.error}` : ""}.`;
+      if (!found?.html) {
+        unstage();
+        return `${said} Your run could not be drawn, so the stage shows the original.`;
+      }
       await stage(found);
-      return found.first ? `${said} It goes another way from step ${found.first} on.` : said;
+      return found.first && !result.error ? `${said} It goes another way from step ${found.first} on.` : said;
     },
   });
   // An address within the page is a moment of what is typed here: it is run again.

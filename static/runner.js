@@ -71,7 +71,7 @@ export function start(onProgress) {
 }
 
 /** Run a program, or what `job` describes (see py/runner.py), and give onOutput what it prints.
- *  Resolves with { status, error, file, line, verdict, steps }; status is one of ok, error, timeout, stopped,
+ *  Resolves with { status, error, brief, file, line, verdict, steps }; status is one of ok, error, timeout, stopped,
  *  "too much output", failed. */
 export function run(source, { onOutput = () => {}, timeout = 10_000, files, ...job } = {}) {
   stop();

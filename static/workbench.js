@@ -179,6 +179,7 @@ export function workbench(root, { files, key, job, show, still = "", shelf = () 
     root.dataset.ended = result.status;
     root.dataset.verdict = result.verdict ? (result.verdict.solved ? "right" : "wrong") : "";
     ready(result.status === "failed" ? `Python broke: ${result.error}` : (result.status in ENDINGS ? `${ENDINGS[result.status]} ${still}`.trim() : said));
+    if (result.error) status.scrollIntoView({ block: "nearest" }); // it may be just below the window
     const file = result.file?.replace(/^lessons\//, "");
     if (file in files) {
       if (file !== shown) open(file);

@@ -50,7 +50,7 @@ class Loop(asyncio.BaseEventLoop):
 class Printer(io.TextIOBase):
     """Where print() goes in a section's run: each line is a step, as if it were given to `lab.print`.
 
-    It is passed on at once, after what the run has printed before it: of one that has to be stopped nothing else is left.
+    It is passed on at once, after what the run has printed before it: nothing else is left of one that is stopped.
     """
 
     def __init__(self, lab) -> None:
@@ -116,15 +116,16 @@ def run(job: str) -> str:
 
     `source` is a program; with `check`, a module's name, its check(source) comes after it. `section` is a
     module with a section's program instead, and `params` what its run is asked for; when `steps` says that it has
-    some, `look` shows them, under this `title` and compared with the `original`. `error` is a traceback, with `line` of
-    `file`; `clean` says whether Python's own modules are as they were, so that the next run can use them.
+    some, `look` shows them, under this `title` and compared with the `original`. `error` is a traceback and `brief`
+    its kind and message, with `line` of `file`, by preference one of the `changed` files; `clean` says whether
+    Python's own modules are as they were, so that the next run can use them.
     """
     global recorded, stage
     recorded = stage = None
     asked = json.loads(job)
     asyncio.set_event_loop(None)
     asyncio._set_running_loop(None)  # Pyodide's
-    result = {"error": None, "file": None, "line": None, "verdict": None, "steps": 0}
+    result = {"error": None, "brief": None, "file": None, "line": None, "verdict": None, "steps": 0}
     before = [(module, dict(vars(module))) for module in list(sys.modules.values()) if _is_pythons(module)]
     try:
         if asked.get("section"):
@@ -135,7 +136,7 @@ def run(job: str) -> str:
                 verdict = importlib.import_module(asked["check"]).check(asked["source"])
                 result["verdict"] = asdict(verdict)
     except BaseException as error:
-        result |= _told(error)
+        result |= _told(error, asked.get("changed", []))
     if recorded:
         result["steps"] = len(recorded["recording"].steps)
     for stream in STREAMS:
@@ -211,7 +212,7 @@ def _section(asked: dict) -> None:
             recorded = {"program": program, "values": values, "recording": recording, **shown}
 
 
-def _told(error: BaseException) -> dict:
+def _told(error: BaseException, changed: list[str]) -> dict:
     """The traceback without the frames of this file and of imports, and the last place in the learner's files."""
     report = traceback.TracebackException.from_exception(error)
     place = None, None
@@ -219,10 +220,13 @@ def _told(error: BaseException) -> dict:
     while part is not None:
         part.stack[:] = [one for one in part.stack if one.filename[0] != "<" and "/importlib/" not in one.filename]
         part = part.__cause__ or part.__context__
-    for frame in report.stack:
+    own = [one for one in report.stack if one.filename.removeprefix(f"{HOME}/") in changed]
+    for frame in own or report.stack:
         if frame.filename == FILE or frame.filename.startswith(str(HOME)):
             place = frame.filename, frame.lineno
     if isinstance(error, SyntaxError) and error.filename:
         place = error.filename, error.lineno
     file = place[0] and place[0].removeprefix(f"{HOME}/")
-    return {"error": "".join(report.format()).replace(f"{HOME}/", ""), "file": file, "line": place[1]}
+    brief = next(line for line in report.format_exception_only() if not line.startswith(" "))  # below a quoted line
+    whole = "".join(report.format()).replace(f"{HOME}/", "")
+    return {"error": whole, "brief": " ".join(brief.split()), "file": file, "line": place[1]}

@@ -35,6 +35,12 @@ DONE = """async (job) => {
 }"""
 # On the page, which scrolls to an editor that gets the focus.
 PLACE = "one => (({ x, y, width, height }) => [x, y + scrollY, width, height])(one.getBoundingClientRect())"
+# All places on the page that the button and the help have from now on.
+PLACES = """() => {
+  const top = (one) => Math.round(document.querySelector(one).getBoundingClientRect().top + scrollY);
+  globalThis.places = new Set();
+  (function look() { places.add(`${top("[data-run]")} ${top("#keys-help")}`); requestAnimationFrame(look); })();
+}"""
 VIOLATED = """globalThis.violated = [];
 addEventListener("securitypolicyviolation", ({ violatedDirective }) => violated.push(violatedDirective), true);"""
 
@@ -530,7 +536,7 @@ def test_a_changed_program_is_compared_line_by_line_and_its_run_is_on_the_stage(
     expect(page.locator("#error")).to_contain_text("SyntaxError")
     expect(page.locator("#error")).not_to_contain_text("importlib")
     expect(page.locator("#compare .differs")).to_have_count(0)
-    assert "Your program raised an error before it printed anything. The picture stays as it was." == told(page)
+    assert "Line 1: SyntaxError: expected ':'. The picture stays as it was." == told(page)
     expect(page.locator("#compared mark")).to_be_visible()
     write(page, "while True:\n    pass\n")
     page.locator("[data-run]").click()
@@ -579,6 +585,51 @@ def test_without_a_script_the_original_is_stepped_beside_its_code(open_page) -> 
     expect(page.locator(".sentence")).to_be_in_viewport()
     expect(page.get_by_text("Running this needs JavaScript.")).to_be_visible()
     expect(page.locator("textarea")).to_have_value(re.compile(r"def run\("))
+
+
+def editing(open_page) -> tuple[Page, str]:
+    """The page on which the program of /redelivery is edited, and that program."""
+    page = open_page("/redelivery/edit")
+    expect(page.locator(".code-editor")).to_be_visible()
+    return page, page.locator("textarea").input_value()
+
+
+@on_each_screen(always="desktop phone")
+def test_an_error_is_read_without_scrolling_and_the_button_and_the_help_stay_in_place(open_page) -> None:
+    page, text = editing(open_page)
+    status = page.locator("[data-status]")
+    page.evaluate(PLACES)
+    for old, new, said in [
+        ("queue.ack(", "queue.akc(", "AttributeError: 'JobQueue' object has no attribute 'akc'."),
+        ("sent = []", "sent = [", "SyntaxError: '[' was never closed. The picture stays as it was."),
+    ]:
+        write(page, new.join(text.rsplit(old, 1)))
+        run(page, ended="error")
+        line = text[: text.rindex(old)].count("\n") + 1
+
+        assert f"Line {line}: {said}" == told(page)
+        expect(status).to_be_in_viewport(ratio=0.98)
+        assert status.evaluate("one => one.scrollHeight <= one.clientHeight")
+    write(page, text + "    raise ValueError('long ' * 999)\n")
+    run(page, ended="error")
+
+    assert 1 == len(page.evaluate("[...places]")), page.evaluate("[...places]")
+
+
+def test_a_run_that_cannot_be_drawn_leaves_the_stage_to_the_original(open_page) -> None:
+    page, text = editing(open_page)
+    write(page, text.replace('lab.effect("Ada"', "lab.effect(order_id"))
+    run(page)
+    expect(page.locator("#compared")).to_contain_text("Your run.")
+    write(page, text + "    import webapp.moment\n    webapp.moment.html = None\n")
+    run(page)
+
+    said = "It printed the same as the original. Your run could not be drawn, so the stage shows the original."
+    assert said == told(page)
+    expect(page.locator("#compared")).to_contain_text("The original.")
+    expect(page.locator("#w-yours")).to_be_hidden()
+    expect(page.locator("#all-steps")).to_be_hidden()
+    assert "#yours" not in page.url
 
 
 def test_an_error_in_another_file_brings_that_file_up(open_page) -> None:

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from lessons import contents
+from lessons import contents, excerpts
 from lessons.run.recorder import STEP_LIMIT, record
 from webapp import edited
 
@@ -44,6 +44,7 @@ def browser(app, tmp_path_factory):
             "params": {},
             "title": section.title,
             "original": original,
+            "changed": [program],
         }
         command = [sys.executable, "-S", "-c", LOOKS]
         done = subprocess.run(command, input=json.dumps([job, *queries]), cwd=home, capture_output=True, text=True)
@@ -160,6 +161,24 @@ def test_a_run_is_drawn_whatever_values_it_was_told_with(browser, read, value):
 
     assert None is result["error"]
     assert str(eval(value)) in read(shown[-1]["html"]).one(id="effects").text
+
+
+@pytest.mark.parametrize(
+    ("line", "brief"),
+    [
+        ("queue.akc('a')", "AttributeError: 'JobQueue' object has no attribute 'akc'"),
+        ("sent = [", "SyntaxError: '[' was never closed"),
+        ("queue.ack(1001)", "TypeError: a token must be text, not 1001"),
+        ("queue.enqueue('a', {}, 1001)", "ValueError: an id must be text, not 1001"),
+        ("lab.world().start(1, worker())", "TypeError: an actor's name must be text, not 1"),
+    ],
+)
+def test_an_error_is_told_in_brief_at_the_learners_line(browser, line, brief):
+    change = doing("def worker(): yield", line)
+    (result,) = browser("redelivery", change)
+    lines = change(excerpts.source("s05_redelivery/demo.py")).splitlines()
+
+    assert (brief, "lessons/s05_redelivery/demo.py", len(lines)) == (result["brief"], result["file"], result["line"])
 
 
 def story(*lines):
