@@ -41,6 +41,19 @@ PLACES = """() => {
   globalThis.places = new Set();
   (function look() { places.add(`${top("[data-run]")} ${top("#keys-help")}`); requestAnimationFrame(look); })();
 }"""
+# Where the text begins in each row of a line.
+BEGINNINGS = """line => {
+  const rows = new Map(), range = new Range(), texts = document.createTreeWalker(line, NodeFilter.SHOW_TEXT);
+  for (let text; (text = texts.nextNode()); ) {
+    for (const { index } of text.data.matchAll(/\\S/g)) {
+      range.setStart(text, index);
+      range.setEnd(text, index + 1);
+      const { top, left } = range.getBoundingClientRect();
+      if (!rows.has(top)) rows.set(top, left);
+    }
+  }
+  return [...rows.values()];
+}"""
 VIOLATED = """globalThis.violated = [];
 addEventListener("securitypolicyviolation", ({ violatedDirective }) => violated.push(violatedDirective), true);"""
 
@@ -630,6 +643,16 @@ def test_a_run_that_cannot_be_drawn_leaves_the_stage_to_the_original(open_page) 
     expect(page.locator("#w-yours")).to_be_hidden()
     expect(page.locator("#all-steps")).to_be_hidden()
     assert "#yours" not in page.url
+
+
+@on_each_screen(always="desktop phone")
+def test_a_line_that_wraps_goes_on_deeper_than_it_began(open_page) -> None:
+    page, _ = editing(open_page)
+    write(page, "if x:\n        y = [" + "1, " * 60 + "]")
+    first, *more = page.locator(".cm-line").last.evaluate(BEGINNINGS)
+
+    assert more
+    assert all(left > first for left in more)
 
 
 def test_an_error_in_another_file_brings_that_file_up(open_page) -> None:

@@ -9,6 +9,22 @@ import { EditorState, StateEffect, StateField } from "@codemirror/state";
 import { Decoration, EditorView, drawSelection, highlightActiveLine, keymap, lineNumbers } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 
+// A line that wraps goes on half a level deeper than it began: at the margin it would look dedented, and a whole level
+// deeper like a block. By classes, since the page's policy forbids style attributes.
+const DEEPEST = 32; // columns
+const depths = Array.from({ length: DEEPEST + 1 }, (_, columns) => columns);
+const hangs = depths.map((columns) => Decoration.line({ class: `cm-hangs-${columns}` }));
+const hanging = [
+  EditorView.theme(Object.fromEntries(depths.map((columns) => {
+    const by = `min(${columns + 2}ch, 45vw)`; // a phone keeps room for the rest of the line
+    return [`.cm-line.cm-hangs-${columns}`, { paddingLeft: `calc(6px + ${by})`, textIndent: `calc(-1 * ${by})` }];
+  }))),
+  EditorView.decorations.compute(["doc"], ({ doc }) => Decoration.set(Array.from({ length: doc.lines }, (_, before) => {
+    const { text, from } = doc.line(before + 1);
+    return hangs[Math.min(text.search(/[^ ]|$/), DEEPEST)].range(from);
+  }))),
+];
+
 // The page's custom properties reach into the shadow root, so both colour schemes come with them.
 const theme = EditorView.theme({
   "&": { color: "var(--ink)", backgroundColor: "var(--card)", fontSize: "0.85rem", maxHeight: "max(16rem, min(36rem, 100vh - var(--around-editor, 24rem)))" },
@@ -126,7 +142,7 @@ export function upgrade(textarea, { onRun, onChange, harness } = {}) {
   textarea.after(host);
   const extensions = [
     lineNumbers(), history(), drawSelection(), indentOnInput(), bracketMatching(), highlightActiveLine(), broken, folding,
-    EditorView.lineWrapping,
+    EditorView.lineWrapping, hanging,
     EditorState.tabSize.of(4), indentUnit.of("    "), pythonLanguage, syntaxHighlighting(colours), theme,
     replaces,
     tabs, // before the other keys, of which Escape has more to do
