@@ -61,11 +61,11 @@ class Params:
         {
             "none": "None",
             "parked": "The first one, and nobody looks after it",
-            "again": "The first one, until its size is allowed; then the operator sends it again",
+            "again": "The first one, and the operator sends it again",
             "discarded": "The first one, and the operator discards it",
         },
         label="The queue refuses a message",
-        help=f"It is too large. The relay tries it {TRIES} times.",
+        help=f"It is too large. The relay tries it {TRIES} times. The operator can allow its size.",
     )
     queue: str = which_queue.choice("They differ only when a message is published again after its job is done.")
 
