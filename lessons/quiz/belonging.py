@@ -62,7 +62,7 @@ def wait_with_a_queue(chance: Random) -> Choose:
         wrong=[
             (
                 f"“500” after {card_ms + pdf_ms + mail_ms} ms",
-                "So it would be with all the work in the request. Here the error meets the worker.",
+                "That would be right with all the work in the request. Here the error meets the worker.",
             ),
             (
                 f"“201 order placed” after {card_ms + pdf_ms + mail_ms} ms",
@@ -125,7 +125,7 @@ def last_job_is_done(chance: Random) -> Choose:
         wrong=[
             (
                 f"t={s(jobs * takes_ms)}",
-                "So it would be if the queue ran the jobs one after the other. It only hands them out.",
+                "That would be right if the queue ran the jobs one after the other. It only hands them out.",
             ),
             (f"t={s(takes_ms)}", "There are more jobs than workers, so some have to wait."),
             (f"t={s(last_ms + takes_ms)}", "One round too many: the first jobs begin at once."),

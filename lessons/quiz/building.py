@@ -209,7 +209,7 @@ def given_up_in_the_outage(chance: Random) -> Choose:
             ),
             (
                 f"t={s(base_ms * (most - 1))}",
-                "So it would be with equal pauses. They double.",
+                "That would be right with equal pauses. They double.",
             ),
             ("never: it is sent after the hour", "The attempts are used up long before the hour is over."),
             (f"t={s(doubling(base_ms, 60_000)(most - 1))}", "That is the last pause alone. All the pauses add up."),

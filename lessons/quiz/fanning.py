@@ -92,7 +92,7 @@ def a_queue_for_each(chance: Random) -> Choose:
         "How many receipts are sent, and when are the points credited?",
         right=(told(receipts, credit_ms), "The e-mail job is done at t=0. Only loyalty's job is tried again."),
         wrong=[
-            (told(failures + 1, credit_ms), "So it is if one job does all three."),
+            (told(failures + 1, credit_ms), "That would be right if one job does all three."),
             (told(1, 0), "Loyalty's own retries take their time."),
             (told(1, failures * 1_000), "The pauses double."),
             (told(1, 2 ** (failures - 1) * 1_000), "That is the last pause alone. They add up."),
@@ -169,7 +169,7 @@ def copies_in_a_queue(chance: Random) -> Choose:
         "No worker has begun. How many jobs wait in the e-mail queue?",
         right=(str(waiting), "One for each event: a repeat has the same id, and is ignored."),
         wrong=[
-            (str(orders * publishes), "So it would be if each copy had an id of its own."),
+            (str(orders * publishes), "That would be right if each copy had an id of its own."),
             (str(orders * 3), "The other subscribers' copies are in their own queues."),
             (str(publishes), "The repeats are ignored. The events are what counts."),
             ("1", "The events have different ids."),

@@ -166,7 +166,7 @@ def crash_between_mark_and_points(chance: Random) -> Choose:
         "At the first delivery the consumer crashes between the two writes. How many points are there in the end?",
         right=(str(points), why[order]),
         wrong=[
-            (str(once), "So it would be if both writes were one transaction."),
+            (str(once), "That would be right if both writes were one transaction."),
             (str(2 * once), "For that the points must be saved, and the mark must be missing."),
             ("0", "For that the mark must be saved, and the points must be missing."),
             (str(deliveries * once), "As soon as one mark is saved, every repeat is noticed."),

@@ -487,7 +487,7 @@ GOALS = (
     ),
     Goal(
         "dead-in-three",
-        "Get a job into the dead letters in the fewest operations.",
+        "Start again, and get a job into the dead letters in the fewest operations.",
         dead_in_the_fewest_operations,
         "Press “Start again”, since all operations count. Then enqueue, claim, and “Fail permanently”.",
         ("fail-permanent-a", "fail-permanent-b"),

@@ -38,7 +38,7 @@ def a_crash_counts_as_a_reported_failure(run: Run) -> Wrong:
     crashed, attempt = run.find(Crashed), len(run.all(Claimed, job="job-1")) - 1
     due_ms = crashed.at_ms + doubling(run.params.base_ms, 60_000)(attempt)
     reply = (
-        "So it would be after a failure that the worker reports: then the job waits for its pause. "
+        "That would be right after a failure that the worker reports: then the job waits for its pause. "
         "A dead worker reports nothing, and the job stays hidden until its lease ends."
     )
     return f"at t={s(due_ms)}", reply, run.after(due_ms)

@@ -9,7 +9,7 @@ def how_often_a_bad_address_is_tried(run: Run) -> Ask:
     p, buried = run.params, run.find(Buried, job="job-1")
     return Ask(
         title="How often is the bad address tried?",
-        question="The address of job-1 has no @. The handler sees that, and says so in its error. "
+        question="The address of job-1 has no @. The handler sees that, and raises an error that says so. "
         f"A job may have {p.max_attempts} attempts. How many will job-1 have?",
         before=buried,
         right=counted(len(run.all(Claimed, job="job-1"))),
@@ -23,7 +23,7 @@ def how_often_a_bad_address_is_tried(run: Run) -> Ask:
 @how_often_a_bad_address_is_tried.wrong
 def every_job_uses_all_its_attempts(run: Run) -> Wrong:
     return counted(run.params.max_attempts), (
-        "So it is with an error that may go away. This one is permanent, and the handler says so: "
+        "That would be right with an error that may go away. This one is permanent, and the handler says so: "
         "further attempts would only fail again."
     )
 
@@ -73,7 +73,7 @@ def the_last_pause_is_the_time(run: Run) -> Wrong:
 @when_the_invoice_is_given_up.wrong
 def the_pause_stays_a_second(run: Run) -> Wrong:
     return run.params.max_attempts - 1, (
-        "So it would be with pauses of one second each. But each pause is twice the one before it."
+        "That would be right with pauses of one second each. But each pause is twice the one before it."
     )
 
 

@@ -84,7 +84,8 @@ def the_next_delivery_makes_up_for_it(run: Run) -> Wrong:
 @how_many_points_after_mark_and_crash.wrong
 def each_delivery_after_the_crash_counts(run: Run) -> Wrong:
     return (run.params.deliveries - 1) * once(run), (
-        "So it would be without a mark. But the mark was saved before the crash, and it stops each further delivery."
+        "That would be right without a mark. But the mark was saved before the crash, "
+        "and it stops each further delivery."
     )
 
 

@@ -59,7 +59,7 @@ def how_often_the_items_are_picked(run: Run) -> Ask:
 @how_often_the_items_are_picked.wrong
 def only_the_part_that_failed_is_tried_again(run: Run) -> Wrong:
     reply = (
-        "So it would be with a queue for each subscriber. A queue tries a job again, not a part of it, "
+        "That would be right with a queue for each subscriber. A queue tries a job again, not a part of it, "
         "and this one job has all three parts."
     )
     return run.params.orders, reply, run.find(Effect, party="warehouse", nth=run.params.orders + 1)

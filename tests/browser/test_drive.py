@@ -277,7 +277,7 @@ def test_a_goal_is_chosen_from_the_list_and_again_by_its_next_one(open_page) -> 
 
     goal(page, 6)
     expect(page.locator("#status")).to_have_text(
-        "Goal reached: Get a job into the dead letters in the fewest operations. "
+        "Goal reached: Start again, and get a job into the dead letters in the fewest operations. "
         "Next: Deliver a job twice, and nobody crashes."
     )
 

@@ -122,13 +122,13 @@ CHECKLIST = {
         failed at                              | fails at 0 s, 1 s and 3 s
         went out                               | at 7 s
         the checkout had answered              | the checkout answered after 10 ms
-        how long: outage                       | Outlast a usual outage
+        how long: outage                       | should outlast a usual outage
         how long: of use                       | stop when the result is no longer useful
         a receipt                              | after five hours
         a login code                           | after five minutes
         each type its own                      | each type of job needs its own number of attempts and its own cap
         corrected: an hour of outage           | too soon for an outage of an hour
-        corrected: 66 attempts                 | 66 attempts are enough
+        corrected: 66 attempts                 | 66 attempts would be enough
         corrected: overtaking                  | Once it is due again, it overtakes them in turn
         full jitter                            | leaves all of it to chance
         full jitter is kindest                 | kindest to the provider
@@ -226,13 +226,13 @@ CHECKLIST = {
         corrected: enqueue before the commit   | looks for the order too early
     """,
     "/fan-out": """
-        three teams                            | work for e-mail, for the warehouse and for loyalty
+        three teams                            | work for three services: e-mail | the warehouse picks | loyalty
         the word                               | fan-out, or publish/subscribe
         own queue each                         | a job in its own queue
         slow warehouse                         | A slow warehouse delays no receipt
         failing loyalty                        | fail and retry alone
         published twice                        | when it is not sure that the first time worked
-        one job each                           | One job for each subscriber is left
+        one job each                           | Each subscriber still has one job
         derived ids                            | The ids of the jobs follow from the event's id
         in-process emitter                     | event emitter
         its weakness                           | If it crashes, or a listener raises an error, the event is gone
@@ -244,7 +244,7 @@ CHECKLIST = {
         versions                               | put a version into the message and ignore an older one
         Kafka                                  | Kafka keeps the sequence within a partition
         SQS FIFO                               | SQS FIFO queue within a message group
-        per key and at a price                 | or groups there is none. A sequence costs throughput
+        per key and at a price                 | nothing says what comes first. Keeping the sequence costs throughput
     """,
     "/testing": """
         time is controlled                     | The tests give it a manual clock

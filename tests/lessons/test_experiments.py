@@ -194,7 +194,7 @@ def test_a_provider_with_a_limit_is_spared_by_jitter_as_the_text_says(ran):
     sent = [int(recording.printed[0].split("sent: ")[1].split(",")[0]) for recording in last]
     again = [Counter(at_ms // 1_000 for at_ms, attempt in starts(one) if attempt > 1) for one in last]
 
-    assert f"Without jitter only {sent[0]} of them are sent in three attempts." in text
+    assert f"so three attempts send only {sent[0]} of them." in text
     assert [200, 200] == sent[1:]
     assert [False, True, True] == [max(calls.values()) < 50 for calls in again]
 
