@@ -98,7 +98,7 @@ let settling;
 addEventListener("scroll", () => {
   clearTimeout(settling);
   if (!at) show();
-  if (askedAt !== null && !reading) askedAt = scrollY;
+  if (askedAt !== null && (!reading || $(".tape"))) askedAt = scrollY; // the play to an answer goes on to its verdict
   const readsOn = askedAt !== null && Math.abs(scrollY - askedAt) > innerHeight / 4;
   if (!following || (free && !readsOn) || !reading) return;
   settling = setTimeout(() => {

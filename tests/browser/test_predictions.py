@@ -387,3 +387,14 @@ def test_who_has_asked_for_everything_and_for_whole_runs_gets_both_on_the_next_p
 
     expect(page.locator(".gate.folded")).to_have_count(0)
     expect(page.get_by_role("link", name="Only up to now")).to_be_visible()
+
+
+def test_who_reads_on_while_the_run_plays_to_the_answer_still_gets_the_verdict(open_page) -> None:
+    page = open_page(f"/redelivery?pace=1500&each=1&step={WHEN.asked_at}")
+    page.get_by_label(WRONG.text, exact=True).check()
+    page.get_by_role("button", name="Answer", exact=True).click()
+    expect(page.locator("#t-play")).to_have_text("Pause")
+    page.mouse.move(200, 400)
+    page.mouse.wheel(0, 600)
+
+    expect(page.locator(".outcome")).to_contain_text(WRONG.reply)

@@ -172,3 +172,10 @@ def test_where_one_listing_has_room_the_program_comes_when_it_is_asked_for(open_
         expect(shown).to_contain_text("The program")
     screen.press(program)
     expect(shown).to_contain_text("Inside")
+
+
+def test_a_job_that_has_failed_shows_its_attempt_before_its_error(open_page) -> None:
+    job = open_page("/retries?step=10", viewport={"width": 1440, "height": 900}).locator(".job.delayed")
+    is_cut = "one => one.scrollWidth > one.clientWidth"
+
+    assert [False, True] == [job.locator(part).evaluate(is_cut) for part in (".attempt", ".error")]
