@@ -58,7 +58,7 @@ function show(result, output) {
   $("more").textContent = printed.length > MOST ? `Your program printed ${printed.length} lines; the first ${MOST} are compared.` : "";
   $("error").hidden = !result.error;
   $("error").textContent = result.error ?? "";
-  if (result.error) {
+  if (result.brief) {
     const brief = result.brief.length > BRIEF ? `${result.brief.slice(0, BRIEF)}…` : result.brief;
     return `${result.line ? `Line ${result.line}: ` : ""}${brief}${/[.?!…]$/.test(brief) ? "" : "."}`;
   }

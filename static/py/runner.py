@@ -58,6 +58,13 @@ class Printer(io.TextIOBase):
         self.begun = ""  # a line that has no end yet
         self.steps = self.characters = 0  # that are passed on
         self.recording = False
+        record = lab.record
+
+        def after_the_line(*told, **more):
+            self.end_line()  # else it would be told later, and as somebody else's
+            return record(*told, **more)
+
+        lab.record = after_the_line
 
     def write(self, text: str) -> int:
         if self.lab is None:  # somebody has kept it beyond its run, as logging does
@@ -190,7 +197,7 @@ def _section(asked: dict) -> None:
     lab, values = recorder.Recorder(), None
     printer = Printer(lab)
     try:
-        with redirect_stdout(printer), redirect_stderr(printer):
+        with redirect_stdout(printer), redirect_stderr(printer), warnings.catch_warnings(action="ignore"):
             program = importlib.import_module(asked["section"])  # which may print already
             lab.step_limit = getattr(program, "STEP_LIMIT", lab.step_limit)
             fields = {field.name for field in params.fields(program.Params)}  # a learner may have taken one away
@@ -222,9 +229,9 @@ def _told(error: BaseException, changed: list[str]) -> dict:
         part = part.__cause__ or part.__context__
     own = [one for one in report.stack if one.filename.removeprefix(f"{HOME}/") in changed]
     for frame in own or report.stack:
-        if frame.filename == FILE or frame.filename.startswith(str(HOME)):
+        if frame.filename == FILE or (frame.filename.startswith(str(HOME)) and "/lessons/run/" not in frame.filename):
             place = frame.filename, frame.lineno
-    if isinstance(error, SyntaxError) and error.filename:
+    if isinstance(error, SyntaxError) and error.filename and error.filename[0] != "<":
         place = error.filename, error.lineno
     file = place[0] and place[0].removeprefix(f"{HOME}/")
     brief = next(line for line in report.format_exception_only() if not line.startswith(" "))  # below a quoted line

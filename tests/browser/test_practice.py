@@ -655,6 +655,24 @@ def test_a_line_that_wraps_goes_on_deeper_than_it_began(open_page) -> None:
     assert all(left > first for left in more)
 
 
+def test_an_error_in_what_watches_the_run_is_told_at_the_line_of_the_program_that_led_there(open_page) -> None:
+    page, text = editing(open_page)
+    page.locator("[data-file]").select_option("reference/job_queue.py")
+    write(page, page.locator("textarea").input_value().replace("return job\n", "return job.id\n"))
+    run(page, ended="error")
+
+    expect(page.locator("[data-file]")).to_have_value("s05_redelivery/demo.py")
+    assert "queue.claim()" in text.splitlines()[int(re.findall(r"^Line (\d+)", told(page))[0]) - 1]
+
+
+def test_when_python_itself_breaks_that_is_what_is_told(open_page) -> None:
+    page, text = editing(open_page)
+    write(page, f"import os; os._exit(1)\n{text}")
+    run(page, ended="failed")
+
+    assert re.match("Python broke: .*(exit|Exit)", told(page))
+
+
 def test_an_error_in_another_file_brings_that_file_up(open_page) -> None:
     page = open_page("/retries/edit")
     expect(page.locator(".code-editor")).to_be_visible()

@@ -122,6 +122,8 @@ def test_a_plain_print_is_a_step_at_which_the_run_goes_another_way(browser, read
         (["lab.print('a')", "print(1, 2, sep='-')", "lab.print('b')"], ["a", "1-2", "b"]),
         (["print('a', end='')", "print('b\\nc')", "print('d', end='')"], ["ab", "c", "d"]),
         (["import sys", "print('a', file=sys.stderr, flush=True)"], ["a"]),
+        (["print('a', end='')", "lab.print('b')", "print('c')"], ["a", "b", "c"]),
+        (["import warnings", "warnings.warn('a')", "print('b')"], ["b"]),
         (["print('a')", "lab.also_print('b')"], ["a", "b"]),
         (["print('a', end='')", "1 / 0"], ["a"]),
         (["with lab.acting('A'):", "    try: lab.crash('now')", "    finally: print('a')", "print('b')"], ["b"]),
@@ -168,6 +170,7 @@ def test_a_run_is_drawn_whatever_values_it_was_told_with(browser, read, value):
     [
         ("queue.akc('a')", "AttributeError: 'JobQueue' object has no attribute 'akc'"),
         ("sent = [", "SyntaxError: '[' was never closed"),
+        ("eval('1 +')", "SyntaxError: invalid syntax"),
         ("queue.ack(1001)", "TypeError: a token must be text, not 1001"),
         ("queue.enqueue('a', {}, 1001)", "ValueError: an id must be text, not 1001"),
         ("lab.world().start(1, worker())", "TypeError: an actor's name must be text, not 1"),
