@@ -25,10 +25,21 @@ export function fit() {
   if (part) return fitPart(part);
   arrive();
   markLatest();
+  fitChanged();
   for (const name in LEAST) fitPanel(document.getElementById(name), LEAST[name]);
   shareRoom(document.getElementById("printed"), document.getElementById("effects"));
   keepInView();
   document.querySelectorAll(".moment .source").forEach(wholeLines);
+}
+
+// Of what is changed the last things go, and are counted. Letters reach a little beyond their lines.
+function fitChanged() {
+  const line = document.querySelector(".changed > span");
+  const shown = [...line?.querySelectorAll(".one:not(.left-out)") ?? []];
+  while (shown.length > 1 && line.scrollHeight > line.clientHeight + 4) {
+    shown.pop().classList.add("left-out");
+    line.querySelector(".rest").textContent = `; ${line.querySelectorAll(".left-out").length} more`;
+  }
 }
 
 // What the step has printed is whole, and the effects make room for it: by smaller letters, then without the older ones.
@@ -64,6 +75,8 @@ function count(panel) {
 // The same for another window, run or size of letters
 export function refit() {
   sizes.clear();
+  for (const one of document.querySelectorAll(".changed .left-out")) one.classList.remove("left-out");
+  document.querySelector(".changed .rest")?.replaceChildren();
   fit();
 }
 addEventListener("resize", refit);

@@ -37,12 +37,12 @@ addEventListener("mousemove", () => {
 });
 
 // A button that was clicked gives up the focus at the next key: with it the toolbar would come back and stay, and the space bar
-// would press it again. Who uses Tab wants both.
+// would press it again. Who uses Tab wants both, and a menu keeps its own keys.
 let clicked = false;
 addEventListener("pointerdown", () => (clicked = true), true);
 function focused({ key, target }) {
   if (key === "Tab") clicked = false;
-  if (!clicked || key === "Enter" || !target.closest("#transport *, .drive *")) return target;
+  if (!clicked || ["Enter", "ArrowUp", "ArrowDown"].includes(key) || !target.closest("#transport *, .drive *")) return target;
   target.blur();
   return document.body;
 }
@@ -243,6 +243,7 @@ document.addEventListener("htmx:after:swap", () => {
   if (over) say(""); // what the next press would have done
   over = false;
   enlarged(large);
+  pauseUnseen();
   clearTimeout(fetchAround.timer);
   fetchAround.timer = setTimeout(fetchAround, 150);
 });
@@ -257,6 +258,7 @@ function type(number) {
 }
 let over = false; // the last step was pressed on once already
 let leaving = -Infinity;
+addEventListener("pointerdown", () => (leaving = -Infinity), true);
 
 const typing = (target) => target.closest("input:not([type=range], [type=checkbox], [type=radio]), textarea, dialog[open], .drawer[open]");
 const KEYS = {
@@ -289,9 +291,16 @@ const KEYS = {
   },
 };
 function draw(colour) {
-  if ($(".tape")) $("#t-play").click(); // nobody would see how it goes on
   $("#curtain").className = colour;
   $("#curtain").hidden = false;
+  pauseUnseen();
+}
+// Behind the curtain nobody would see how a play goes on. One that was asked for a moment ago is paused when it comes.
+function pauseUnseen() {
+  if ($("#curtain").hidden || !$(".tape") || !mayGoOn()) return;
+  const address = new URL($("#transport").dataset.address, location.href);
+  address.searchParams.delete("play");
+  go(address);
 }
 async function jump(number) {
   const address = new URL($("#t-first").href);
@@ -305,12 +314,15 @@ async function jump(number) {
   number = Math.min(Math.max(number, 1), end);
   if (within && known.has(number) && mayGoOn()) return showStep(number);
   address.searchParams.set("step", number);
-  const there = await head(address);
-  const next = within && steps.find((known) => known >= number);
-  if (!there && next) return showStep(next); // without a server the next stop stands for a step that is joined to one
-  go(address, { to: there?.status === 404 ? "last" : number });
+  const run = source();
+  const beyond = end === Infinity && (await head(address))?.status === 404;
+  if (run !== source()) return;
+  await go(address, { to: beyond ? "last" : number });
+  // Without a server the next stop stands for a step that is joined to one.
+  const next = within && run === source() && steps.find((stop) => stop >= number);
+  if (next && at() !== number && $("#unreached").textContent && mayGoOn()) showStep(next);
 }
-// How many steps a run has is not told before its end, so the server is asked whether there is that one.
+// How many steps a run has is not told before its end: where it is not known, the server is asked whether there is that one.
 const head = (address) => fetch(address, { method: "HEAD" }).catch(() => null);
 
 document.addEventListener("keydown", (event) => {

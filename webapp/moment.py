@@ -5,7 +5,6 @@ from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import lru_cache, partial
-from itertools import accumulate
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from markupsafe import Markup
@@ -37,7 +36,6 @@ MOST = {
     "present": {"rows": 3, "effects": 6, "lines": 6},
     "follow": {"rows": 8, "effects": 8, "lines": 60},
 }
-FEW_LETTERS = 76  # of what is changed, beside the clock of the presenter view
 MOST_EVENT_BYTES = 24_000_000
 MOST_ROW_CHARS = 6_000_000
 MOST_MARKS = 200_000  # and bars, of runs that have a picture
@@ -258,12 +256,6 @@ class Changes:
 
     fields: list[tuple[str, str, str]]
     plain: str
-
-    @property
-    def few(self) -> list[tuple[str, str, str]]:
-        """The first ones, as many as two short lines have room for."""
-        lengths = accumulate(len(f"{label} {value}; ") for label, value, _ in self.fields)
-        return self.fields[: max(1, sum(length <= FEW_LETTERS for length in lengths))]
 
 
 def changes(here: Asked, by_hand: bool = False) -> Changes:

@@ -107,11 +107,22 @@ def test_a_button_that_was_clicked_does_not_come_back_with_the_clicker(open_page
     expect(page.locator(bar)).to_have_css("opacity", "1")
 
 
+def test_a_menu_that_was_clicked_keeps_its_arrows(open_page) -> None:
+    page = open_page("/job-queue?ops=enqueue&view=present")
+    page.mouse.click(300, 60)
+    page.locator("#m-producer").focus()
+    page.keyboard.press("ArrowDown")
+
+    expect(page.locator("#m-producer")).to_be_focused()
+
+
 def test_escape_leaves_only_when_it_is_pressed_twice_in_a_row(open_page) -> None:
     page = open_page("/redelivery?step=2&view=present")
     page.locator("#t-view").evaluate("one => one.addEventListener('click', () => (window.left = true))")
     for key in ("Escape", "PageDown"):
         page.keyboard.press(key)
+    page.keyboard.press("Escape")
+    page.mouse.click(300, 60)
     for _ in range(3):  # held
         page.keyboard.down("Escape")
     page.keyboard.up("Escape")
@@ -120,9 +131,16 @@ def test_escape_leaves_only_when_it_is_pressed_twice_in_a_row(open_page) -> None
     assert not page.evaluate("window.left")
 
 
-def test_a_play_waits_behind_the_black_screen(open_page) -> None:
-    page = open_page("/retries?receipts=50&step=3&view=present&play=1&pace=2000")
-    page.keyboard.press("b")
+@pytest.mark.parametrize(("play", "keys"), [("&play=1", "b"), ("&play=1", "kb"), ("", "kb")])
+def test_a_play_waits_behind_the_black_screen(open_page, play, keys) -> None:
+    page = open_page(f"/retries?receipts=50&step=3&view=present&pace=2000{play}")
+    page.evaluate(
+        """keys => new Promise((paused) => {
+          document.addEventListener("htmx:finally:swap", () => document.querySelector(".tape") || paused());
+          for (const key of keys) document.body.dispatchEvent(new KeyboardEvent("keydown", { key, bubbles: true }));
+        })""",
+        keys,
+    )
 
     expect(page.locator("#t-play")).to_contain_text("Play")
     expect(page.locator(".tape")).to_have_count(0)
@@ -140,14 +158,17 @@ def test_the_list_of_keys_opens_at_its_beginning_and_is_whole_on_a_projector(ope
 def test_what_is_changed_is_said_in_whole_things_and_the_rest_is_counted(open_page) -> None:
     run = "/retries?view=present&max_attempts=3&base_ms=2000&jitter=full"
     page = open_page(run, viewport={"width": 1024, "height": 768})
-    changed = page.locator(".changed span")
+    changed = page.locator(".changed > span")
     is_whole = "one => one.scrollHeight <= one.clientHeight + 3 && one.scrollWidth <= one.clientWidth"
 
     expect(changed).to_have_text(re.compile("Jitter Full: all random$"))
     assert changed.evaluate(is_whole)
     page.goto(f"{run}&queue=hardened&receipts=2&cap_ms=9000")
-    expect(changed).to_have_text(re.compile(r"; \d more$"))
+    expect(changed.locator(".rest")).to_have_text(f"; {6 - changed.locator('.one:visible').count()} more")
     assert changed.evaluate(is_whole)
+    page.set_viewport_size({"width": 2560, "height": 720})
+    expect(changed.locator(".one:visible")).to_have_count(6)
+    expect(changed.locator(".rest")).to_be_empty()
 
 
 @on_each_screen(CALM)
