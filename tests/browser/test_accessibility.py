@@ -165,6 +165,17 @@ BARS = r"""all => all.map((one) => {
 
 
 @pytest.mark.parametrize("scheme", ["light", "dark"])
+def test_a_label_of_the_picture_stands_on_the_colour_of_its_card(open_page, scheme) -> None:
+    page = open_page("/redelivery?step=last", color_scheme=scheme)
+    label = page.locator("#picture .label").first
+    card = label.evaluate("one => getComputedStyle(one.closest('.panel')).backgroundColor")
+
+    expect(label).to_have_css("filter", 'url("#plate")')
+    expect(label).not_to_have_css("fill", card)
+    expect(page.locator("#plate feFlood")).to_have_css("flood-color", card)
+
+
+@pytest.mark.parametrize("scheme", ["light", "dark"])
 @on_each_screen()
 def test_bars_are_told_apart_without_colour_and_seen_on_their_card(open_page, scheme) -> None:
     page, shapes = open_page("/healthz", color_scheme=scheme), {}

@@ -665,6 +665,16 @@ def test_an_error_in_what_watches_the_run_is_told_at_the_line_of_the_program_tha
     assert "queue.claim()" in text.splitlines()[int(re.findall(r"^Line (\d+)", told(page))[0]) - 1]
 
 
+def test_an_error_in_a_file_that_was_not_changed_is_told_at_the_changed_line_that_led_there(open_page) -> None:
+    page, text = editing(open_page)
+    write(page, text + "    queue.enqueue('a', {}, 1001)\n")
+    run(page, ended="error")
+
+    expect(page.locator("#error")).to_contain_text('File "lessons/reference/job_queue.py"')
+    assert f"Line {len(text.splitlines()) + 1}: ValueError: an id must be text, not 1001." == told(page)
+    expect(page.locator("[data-file]")).to_have_value("s05_redelivery/demo.py")
+
+
 def test_when_python_itself_breaks_that_is_what_is_told(open_page) -> None:
     page, text = editing(open_page)
     write(page, f"import os; os._exit(1)\n{text}")

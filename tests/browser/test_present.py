@@ -118,7 +118,11 @@ def test_a_menu_that_was_clicked_keeps_its_arrows(open_page) -> None:
 
 def test_escape_leaves_only_when_it_is_pressed_twice_in_a_row(open_page) -> None:
     page = open_page("/redelivery?step=2&view=present")
-    page.locator("#t-view").evaluate("one => one.addEventListener('click', () => (window.left = true))")
+    page.locator("#t-view").evaluate("""one => {
+      performance.now = () => 0; // however slow the machine is, the next press comes in time
+      window.left = 0;
+      one.addEventListener("click", (event) => (event.preventDefault(), left++)); // another page would forget it
+    }""")
     for key in ("Escape", "PageDown"):
         page.keyboard.press(key)
     page.keyboard.press("Escape")
@@ -128,7 +132,9 @@ def test_escape_leaves_only_when_it_is_pressed_twice_in_a_row(open_page) -> None
     page.keyboard.up("Escape")
 
     at_step(page, 3)
-    assert not page.evaluate("window.left")
+    assert 0 == page.evaluate("left")
+    page.keyboard.press("Escape")
+    assert 1 == page.evaluate("left")
 
 
 @pytest.mark.parametrize(("play", "keys"), [("&play=1", "b"), ("&play=1", "kb"), ("", "kb")])

@@ -34,6 +34,16 @@ def test_the_run_of_the_start_page_has_room_up_to_its_end_and_its_button_keeps_a
     assert [figure.evaluate("one => one.clientHeight")] == page.evaluate("[...heights]")
 
 
+def test_the_button_of_the_start_page_has_the_icon_of_what_it_says(open_page) -> None:
+    page = open_page("/")
+    said = page.locator("#showcase-play").evaluate("""button => [1, 2].map(() => {
+      button.click();
+      return [button.textContent.trim(), button.querySelector("use").getAttribute("href")];
+    })""")
+
+    assert [["Stop", "#i-pause"], ["Play this run", "#i-play"]] == said
+
+
 def test_a_page_that_fits_the_screen_is_seen_only_once_something_was_done_on_it(open_page) -> None:
     page = open_page("/quiz", viewport={"width": 1280, "height": 1600})
     expect(page.locator("#onward")).to_be_in_viewport()

@@ -246,6 +246,17 @@ def test_whoever_changes_the_run_has_the_stage_for_themselves(open_page) -> None
     expect(page.locator(".changed")).to_contain_text("Max attempts 3")
 
 
+def test_the_buttons_that_come_with_another_run_say_at_once_how_things_stand(open_page) -> None:
+    page = open_page("/retries", reduced_motion="reduce", viewport={"width": 1440, "height": 900})
+    page.locator("#change > summary").click()
+    page.get_by_label("Max attempts").fill("3")
+    page.get_by_role("button", name="Run with these").click()
+    expect(page.locator(".changed")).to_be_visible()
+
+    expect(page.get_by_role("button", name="Back to the text")).to_be_visible()
+    expect(page.get_by_label("Follow the text")).not_to_be_checked()
+
+
 @on_each_screen(KEYBOARD, CALM, always="phone-keyboard")
 def test_buttons_and_links_bring_the_stage_to_a_stop_though_it_does_not_follow(open_page, screen) -> None:
     page = open_page("/outbox")
