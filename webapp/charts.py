@@ -4,6 +4,7 @@ from array import array
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import lru_cache
 from itertools import pairwise, takewhile
 
 from lessons.run.facts import Claimed
@@ -156,12 +157,19 @@ def attempts_chart(counts: Sequence[int], width: int, axis: Axis, most: int = 0,
 
 def lane_chart(lane: str, values: Sequence[int], now: int, width: int, axis: Axis, most: int) -> Chart:
     """The jobs in a lane: those at the beginning of each bucket, and those now."""
-    path = [f"M{_x(0, axis):g} {LANE_HEIGHT}"]
-    for nth, number in enumerate(values):
-        right = max(_x(min((nth + 1) * width, now), axis), _x(nth * width, axis) + LEAST_WIDTH)
-        path.append(f"V{_y(number, most, LANE_HEIGHT):g}H{right:g}")
-    path.append(f"V{LANE_HEIGHT}z")
-    return Chart(lane, f"{values[-1]:,}", "".join(path), LANE_HEIGHT, most, "now")
+    begun = (len(values) - 1) * width
+    last = _level(values[-1], begun, min(begun + width, now), axis, most)
+    path = f"M{_x(0, axis):g} {LANE_HEIGHT}{_levels(tuple(values[:-1]), width, axis, most)}{last}V{LANE_HEIGHT}z"
+    return Chart(lane, f"{values[-1]:,}", path, LANE_HEIGHT, most, "now")
+
+
+@lru_cache(maxsize=500)  # the buckets that are over are the same for many steps
+def _levels(values: tuple[int, ...], width: int, axis: Axis, most: int) -> str:
+    return "".join(_level(number, nth * width, (nth + 1) * width, axis, most) for nth, number in enumerate(values))
+
+
+def _level(number: int, start: int, end: int, axis: Axis, most: int) -> str:
+    return f"V{_y(number, most, LANE_HEIGHT):g}H{max(_x(end, axis), _x(start, axis) + LEAST_WIDTH):g}"
 
 
 def over_time(counted: Counted, number: int, now: tuple[int, ...], axis: Axis) -> dict[str, list[int]]:

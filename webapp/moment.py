@@ -5,6 +5,7 @@ from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import lru_cache, partial
+from itertools import islice
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from markupsafe import Markup
@@ -12,7 +13,7 @@ from markupsafe import Markup
 from lessons import contents, excerpts, params
 from lessons.run.facts import RolledBack, Wrote
 from lessons.run.recording import Place, Step
-from lessons.run.state import LANES, QueueState, Reached, Table
+from lessons.run.state import LANES, JobState, QueueState, Reached, Table
 from lessons.run.words import detail
 from webapp import charts, lifecycle, listing, picture, transport
 from webapp.charts import Counted
@@ -118,7 +119,7 @@ def panels(here: Asked, asks: "Sequence[Item]" = ()) -> dict[str, Panel]:
     new_from = next((one.number for one in (main, *told.after) if one.printed is not None), None)
     add("printed", (count, new_from), log=lines, new_from=new_from)
     # Always there: where it was missing, that told that nothing would come.
-    add("effects", len(state.effects), effects=_last(tuple(_numbered(state.effects)), most["effects"]))
+    add("effects", len(state.effects), html=partial(_effects, state.effects, most["effects"]))
     if here.section.controls:
         life = lifecycle.life(recording, main, state)
         add("life", life, life=life)
@@ -439,25 +440,26 @@ def _cards(parts: Parts, view: str) -> int:
 
 def _lane(queue: QueueState, lane: str, cards: int, touched: str | None) -> Some:
     """The first jobs of a lane; the one that the step is about is among them wherever it stands."""
-    jobs = queue.lane(lane)
+    count = queue.count(lane)
+    jobs: Iterator[JobState]  # a crowd has thousands, so no more are looked at than need be
     if lane in ("dead", "done"):
-        jobs.reverse()  # the newest first: it is the one that people look for
-    shown = jobs[:cards]
-    if len(jobs) > cards:
-        place = next((place for place, job in enumerate(jobs) if job.id == touched), 0)
-        shown[-1] = jobs[max(place, cards - 1)]
-    return Some(tuple(shown), len(jobs) - len(shown))
+        jobs = reversed(queue.dead if lane == "dead" else queue.done)  # the newest is the one that people look for
+    else:
+        jobs = (job for job in queue.by_id.values() if job.lane == lane)
+    shown = list(islice(jobs, min(cards, count)))
+    if touched is not None and count > cards and all(job.id != touched for job in shown):
+        about = queue.by_id.get(touched) or next((job for job in jobs if job.id == touched), None)
+        if about and about.lane == lane:
+            shown[-1] = about
+    return Some(tuple(shown), count - len(shown))
 
 
-def _numbered(effects: Sequence[Reached]) -> list[tuple[Reached, int]]:
-    """Each effect with how many like it there have been, itself included."""
+def _effects(effects: Sequence[Reached], most: int) -> Markup:
+    """The last effects, each with how many like it there have been, itself included. For that all are counted, so it
+    is done only when they are drawn."""
     seen: Counter[tuple[str, str]] = Counter()
     numbered = []
     for effect in effects:
         seen[effect.party, effect.what] += 1
         numbered.append((effect, seen[effect.party, effect.what]))
-    return numbered
-
-
-def _last(items: tuple[object, ...], most: int) -> Some:
-    return Some(items[-most:], max(0, len(items) - most))
+    return draw("panels/effects.html", effects=Some(tuple(numbered[-most:]), max(0, len(numbered) - most)))

@@ -55,12 +55,6 @@ class QueueState:
     def count(self, lane: str) -> int:
         return self.counts[lane]
 
-    def lane(self, lane: str) -> list[JobState]:
-        """The jobs of one lane in their order; of the dead and the done the newest last."""
-        if lane in ("dead", "done"):
-            return list(self.dead if lane == "dead" else self.done)
-        return [job for job in self.by_id.values() if job.lane == lane]
-
     @property
     def balanced(self) -> bool:
         """Whether nothing is lost: each job that was enqueued is in one lane, or was discarded. A replay only moves a
