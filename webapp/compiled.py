@@ -21,7 +21,7 @@ class Compiled(FileSystemBytecodeCache):
 
 def _kept() -> BytecodeCache | None:
     with suppress(RuntimeError, OSError):  # there may be no such folder, or it may be somebody else's
-        return Compiled(pattern=f"{JINJA}-%s.cache")
+        return Compiled(pattern=f"queue-lab-{JINJA}-%s.cache")
     return None
 
 

@@ -4,12 +4,14 @@ What a moment looks like is made from these alone, so a program that was edited 
 others are here.
 """
 
+import re
 from collections.abc import Callable, Collection
 from functools import cache
 from pathlib import Path
 from typing import Any
 
 from jinja2 import Environment, FileSystemLoader, Template
+from jinja2.ext import Extension
 from markupsafe import Markup, escape
 
 from lessons import params
@@ -43,9 +45,17 @@ def hidden_query(here: Any, without: Collection[str] = ()) -> Markup:
     )
 
 
+class Unindented(Extension):
+    """Leaves out the indentation of templates, which is for those who read them and would be sent with each step."""
+
+    def preprocess(self, source: str, name: str | None, filename: str | None = None) -> str:
+        return re.sub(r"(?m)^ +", "", source)
+
+
 def prepare(environment: Environment) -> None:
     """Give an environment what all templates of a run need."""
-    environment.trim_blocks = environment.lstrip_blocks = True
+    environment.trim_blocks = True
+    environment.add_extension(Unindented)
     environment.bytecode_cache = compiled
     environment.filters |= {
         "seconds": in_seconds,
