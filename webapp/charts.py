@@ -5,13 +5,13 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import lru_cache
-from itertools import pairwise, takewhile
+from itertools import islice, pairwise, takewhile
 
 from lessons.run.facts import Claimed
 from lessons.run.recording import Recording
 from lessons.run.state import LANES, State
 from lessons.run.words import in_seconds
-from webapp.picture import LEAST_END_MS, MARGIN, WIDTH, Axis, round_up, rounds
+from webapp.picture import LEAST_END_MS, MARGIN, WIDTH, Axis, extent, round_up, rounds
 from webapp.turns import let_others_go
 
 MOST_BUCKETS = 50
@@ -67,18 +67,17 @@ def bucket(axis: Axis) -> int:
     return next(size for size in rounds() if axis.end / size <= MOST_BUCKETS)
 
 
-def count(recording: Recording) -> Counted:
-    """The counts of a run, in one walk through it."""
-    by_time = recording.steps[-1].at_ms > 0
+def count(recording: Recording, by_time: bool) -> Counted:
+    """The counts of a run across time, or else across its steps before the clock moves, in one walk through it."""
     claims = array("I")
     lanes: dict[int, tuple[int, ...]] = {}
-    end = recording.steps[-1].at_ms if by_time else len(recording.steps)
+    last, end = extent(recording, by_time)
     edges = _edges(end)
     waiting = iter(edges)
     edge: int | None = next(waiting)
     lanes_now = tuple(0 for _ in LANES)
     steps = recording.steps
-    for step, _, state in recording.folded():
+    for step, _, state in islice(recording.folded(), last):
         let_others_go()
         value = step.at_ms if by_time else step.number
         while edge is not None and edge <= value:  # it is the first step at or after that moment
@@ -86,7 +85,7 @@ def count(recording: Recording) -> Counted:
             edge = next(waiting, None)
         if isinstance(step.fact, Claimed):
             claims.append(step.number)
-        following = steps[step.number] if step.number < len(steps) else None
+        following = steps[step.number] if step.number < last else None
         upcoming = value + 1 if following is None or not by_time else following.at_ms
         if following is None or (edge is not None and edge <= upcoming):
             lanes_now = in_lanes(state)

@@ -322,15 +322,27 @@ def as_event(id: int | str, html: str) -> bytes:
     return f"id: {id}\ndata: {lines}\n\n".encode()
 
 
-@kept(MOST_MARKS, size=lambda made: sum(len(row.marks) + len(row.bars) for row in made.rows), key=run_of)
+def _drawn_to(here: Asked) -> Step:
+    return here.recording.steps[-1] if here.future else here.step
+
+
+def _by_time(here: Asked) -> bool:
+    return _drawn_to(here).at_ms > 0
+
+
+def _picture_of(here: Asked) -> Hashable:
+    return run_of(here), _by_time(here)
+
+
+@kept(MOST_MARKS, size=lambda made: sum(len(row.marks) + len(row.bars) for row in made.rows), key=_picture_of)
 def pieces(here: Asked) -> Pieces:
-    """All that the picture of a run can show."""
-    return picture.pieces(here.recording)
+    """All that the picture of a run can show with the kind of axis that it has at this moment."""
+    return picture.pieces(here.recording, _by_time(here))
 
 
 def _picture(here: Asked) -> Iterator[Panel]:
     """The picture, and within it what changes by itself: its rows, what covers the time to come, the legend."""
-    made, step = pieces(here), here.recording.steps[-1] if here.future else here.step
+    made, step = pieces(here), _drawn_to(here)
     axis = made.axis(step, grows=not here.future)
     rows = [
         Panel(
@@ -352,15 +364,15 @@ def _picture(here: Asked) -> Iterator[Panel]:
     yield Panel("switch", here.step_number, {}, "switch", "picture")
 
 
-@kept(MOST_COUNTS, size=lambda counted: len(counted.claims), key=run_of)
+@kept(MOST_COUNTS, size=lambda counted: len(counted.claims), key=_picture_of)
 def counted(here: Asked) -> Counted:
-    """What the charts of a run are drawn from."""
-    return charts.count(here.recording)
+    """What the charts of a run are drawn from at this moment."""
+    return charts.count(here.recording, _by_time(here))
 
 
 def _charts(here: Asked) -> Iterator[Panel]:
     """The picture of a run with more jobs than have rows: charts with the same axis, and a table beside them."""
-    made, number = counted(here), here.last if here.future else here.step_number
+    made, number = counted(here), _drawn_to(here).number
     axis = made.axis(number, grows=not here.future)
     width = charts.bucket(axis)
     in_lanes = made.lanes_at_end if number == here.last else charts.in_lanes(here.state)
@@ -387,7 +399,7 @@ def drawing(here: Asked) -> Markup:
 
 def _row(here: Asked, row: picture.Row, axis: Axis) -> Markup:
     """A row as HTML: as long as nothing happens in it, it is the same."""
-    step = here.last if here.future else here.step_number
+    step = _drawn_to(here).number
 
     def make() -> Markup:
         drawn = picture.cut(row, step, axis)

@@ -1,7 +1,8 @@
 """A run as a picture, up to a step: time across, a row for each actor, each job and each party of the outside world.
 
 The pieces of a run are made once. Each knows the step that it comes with and the one at which another takes its
-place, so what is drawn at a step is a cut through them, and nothing of a later one is in it.
+place, so what is drawn at a step is a cut through them, and nothing of a later one is in it. Until the clock moves,
+every run is drawn in steps: there is no time to draw across, nor may the picture tell whether there will be.
 """
 
 from bisect import bisect_right
@@ -9,7 +10,7 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from itertools import count, pairwise
+from itertools import count, islice, pairwise
 
 from lessons.run import facts
 from lessons.run.facts import Fact, Job
@@ -87,12 +88,10 @@ class Row:
 
 @dataclass(frozen=True, slots=True)
 class Axis:
-    """From 0 to `end`, in milliseconds or, where a run needs no time at all, in steps. `begun` is False as long as the
-    clock stands at 0 and nobody knows how long the run will be."""
+    """From 0 to `end`, in milliseconds or, as long as the clock stands at 0, in steps."""
 
     end: int
     by_time: bool
-    begun: bool = True
 
     def place(self, value: float) -> float:
         """In percent of the drawing's width."""
@@ -101,8 +100,6 @@ class Axis:
     @property
     def ticks(self) -> list[tuple[float, str]]:
         """Places and what stands there."""
-        if not self.begun:
-            return [(self.place(0), in_seconds(0))]
         return next(ticks for size in rounds() if self.end / size <= 6 and _apart(ticks := self._each(size)))
 
     def _each(self, size: int) -> list[tuple[float, str]]:
@@ -185,7 +182,7 @@ class Pieces:
     def axis(self, step: Step, grows: bool) -> Axis:
         """The axis at a step: as long as the run, or one that `grows` by 1, 2, 5 and tells nothing of what comes."""
         now, least = self.now(step), LEAST_END_MS if self.by_time else 1
-        return Axis(round_up(max(now, least)), self.by_time, now > 0) if grows else Axis(self.end, self.by_time)
+        return Axis(round_up(max(now, least)) if grows else self.end, self.by_time)
 
     def now(self, step: Step) -> int:
         """How far the picture is drawn."""
@@ -204,9 +201,18 @@ class Pieces:
         return sorted(self.rows, key=lambda row: (GROUPS.index(row.group), row.number))
 
 
-def pieces(recording: Recording) -> Pieces:
-    """All that a picture of the run can show."""
-    return _Maker(recording).made()
+def pieces(recording: Recording, by_time: bool) -> Pieces:
+    """All that a picture of the run can show across time, or else across its steps before the clock moves."""
+    return _Maker(recording, by_time).made()
+
+
+def extent(recording: Recording, by_time: bool) -> tuple[int, int]:
+    """How many steps such a picture has, and where it ends: in milliseconds or in steps."""
+    steps = recording.steps
+    if by_time:
+        return len(steps), steps[-1].at_ms
+    at_once = bisect_right(steps, 0, key=lambda step: step.at_ms)
+    return at_once, at_once
 
 
 def cut(row: Row, step: int, axis: Axis) -> Drawn:
@@ -327,10 +333,9 @@ def rounds() -> Iterator[int]:
 class _Maker:
     """Goes through a run once and makes its pieces."""
 
-    def __init__(self, recording: Recording) -> None:
-        self.recording = recording
-        self.by_time = recording.steps[-1].at_ms > 0
-        self.end = recording.steps[-1].at_ms if self.by_time else len(recording.steps)
+    def __init__(self, recording: Recording, by_time: bool) -> None:
+        self.recording, self.by_time = recording, by_time
+        self.steps, self.end = extent(recording, by_time)
         self.jobless = not recording.watched
         self.several = len(recording.watched) > 1
         self.rows: dict[tuple[str, str | Job], Row] = {}
@@ -341,7 +346,7 @@ class _Maker:
         self.left_by: tuple[Job, str | None] | None = None  # the last job that changed its lane, and who held it
 
     def made(self) -> Pieces:
-        for step, changes, _ in self.recording.folded():
+        for step, changes, _ in islice(self.recording.folded(), self.steps):
             let_others_go()
             for queue, now in changes.jobs:
                 self._moves(Job(queue, now.id), now, step)
@@ -421,12 +426,13 @@ class _Maker:
     def _knows(self, job: Job, now: JobState, step: Step, start: float) -> None:
         """What is known of the future: the end of a lease, and of a delay."""
         until = {"leased": now.leased_until_ms, "delayed": now.run_at_ms}.get(now.lane)
-        if until is None or not self.by_time or until <= start:
+        if until is None or until <= (start if self.by_time else 0):
             return
+        end = until if self.by_time else NEVER  # beyond all steps that take no time
         for row, bar in list(self.open[job]):
             if bar.kind in ("leased", "orphan", "delayed"):
                 title = f"{job.id}: {now.lane} until {in_seconds(until)}"
-                self._open(job, row, Bar("known", step.number, start, until, title, bar.track), step)
+                self._open(job, row, Bar("known", step.number, start, end, title, bar.track), step)
 
     def _renews(self, job: Job, now: JobState, step: Step) -> None:
         known = [pair for pair in self.open[job] if pair[1].kind == "known"]

@@ -48,7 +48,7 @@ def html(addresses: Sequence[str], slug: str) -> str:
 
 def count_tries(recording: Recording, width_ms: int) -> list[int]:
     """How many attempts began in each bucket of that width, to the end of the run."""
-    return charts.count(recording).attempts(len(recording.steps), width_ms)
+    return charts.count(recording, by_time=True).attempts(len(recording.steps), width_ms)
 
 
 def _run(address: str, slug: str) -> Asked:

@@ -1,7 +1,7 @@
 import re
 from collections import Counter
-from functools import cache
 from itertools import pairwise
+from operator import attrgetter
 
 import pytest
 
@@ -11,6 +11,7 @@ from lessons.reference.hardened_queue import HardenedQueue
 from lessons.reference.job_queue import JobQueue, QueueOptions
 from lessons.run import facts
 from lessons.run.recorder import record
+from lessons.run.recording import Recording
 from webapp import charts, moment, picture
 from webapp.here import Asked
 
@@ -22,19 +23,12 @@ def of_few(section):
     return section.Params(jobs=40) if getattr(section.Params(), "jobs", 0) > 100 else section.Params()
 
 
-@cache
-def made(slug, **values):
-    section = contents.section(slug)
-    recording = section.record(section.Params(**values))
-    return recording, picture.pieces(recording)
-
-
 class Seen:
     """The rows of a run's picture at one step, by their labels."""
 
     def __init__(self, recording, number=None, grows=False):
-        self.recording, self.found = recording, picture.pieces(recording)
-        self.number = number or len(recording.steps)
+        self.recording, self.number = recording, number or len(recording.steps)
+        self.found = picture.pieces(recording, recording.steps[self.number - 1 if grows else -1].at_ms > 0)
         self.axis = self.found.axis(recording.steps[self.number - 1], grows)
         self.rows = [picture.cut(row, self.number, self.axis) for row in self.found.shown(self.number)]
 
@@ -345,12 +339,10 @@ def test_a_run_of_one_step_is_drawn():
     assert [["print"]] == [[sign.kind for sign in row.signs] for row in shown.rows]
 
 
-def test_as_long_as_the_clock_stands_at_0_nobody_knows_the_scale():
-    recording, found = made("retries")
-    named = [[name for _, name in found.axis(step, grows=True).ticks] for step in recording.steps]
+def test_a_lease_that_is_drawn_across_steps_ends_beyond_all_of_them():
+    shown = seen("redelivery", 2, grows=True)
 
-    assert [["0s"]] * 7 == named[:7]
-    assert "1s" in next(names for names, step in zip(named, recording.steps, strict=True) if step.at_ms)
+    assert [("known", shown.x(1.5), 100)] == bars(shown["worker A"], "known")
 
 
 @pytest.mark.parametrize("end", [size * 10**power for power in range(1, 7) for size in (1, 2, 5)])
@@ -363,13 +355,13 @@ def test_the_times_on_an_axis_do_not_touch(end):
 
 
 def test_an_axis_that_grows_tells_nothing_of_what_comes():
-    section = contents.section("retries")
-    recording = section.record(section.Params())
-    found = picture.pieces(recording)
-    ends = list(dict.fromkeys(found.axis(step, grows=True).end for step in recording.steps))
+    def axes(grows):
+        return list(dict.fromkeys(seen("retries", number, grows).axis for number in range(1, 29)))
 
-    assert [10, 1_000, 5_000, 10_000] == ends
-    assert {8_000} == {found.axis(step, grows=False).end for step in recording.steps}
+    in_steps = [picture.Axis(end, by_time=False) for end in (1, 2, 5, 10)]
+
+    assert [*in_steps, *(picture.Axis(end, by_time=True) for end in (1_000, 5_000, 10_000))] == axes(grows=True)
+    assert [picture.Axis(8_000, by_time=True)] == axes(grows=False)
 
 
 # Nothing of what comes
@@ -406,6 +398,27 @@ def test_no_later_step_is_in_the_picture(slug, view, app):
             assert set() == later(html, number, here.recording)
             assert all(labels[row] <= number for row in rows if row in labels)
             assert len(rows) == len(set(rows))
+
+
+@pytest.mark.parametrize("slug", SLUGS)
+def test_the_picture_is_that_of_a_run_which_ends_at_this_step(slug, app):
+    """So nothing in it can tell how the run goes on: not even whether the clock will ever move."""
+    section = contents.section(slug)
+    values = of_few(section)
+    whole = section.record(values)
+
+    def drawn(recording, number):
+        for kept in (moment.pieces, moment.counted, moment._rows_made):
+            kept.cache_clear()
+        html = pictured(Asked(section, values, recording, step_number=number))
+        # A link leaves out the step at which a run opens, and at the end a table has its last bucket, too.
+        return re.sub(r' href="/[^"]*"|<tbody>(?s:.*)</tbody>', "", html)
+
+    with app.test_request_context("/"):
+        for number in range(1, len(whole.steps), 1 + len(whole.steps) // 40):
+            ended = Recording(whole.steps[:number], watched=whole.watched)
+
+            assert drawn(whole, number) == drawn(ended, number), number
 
 
 def test_what_comes_is_in_the_picture_when_it_is_asked_for(page):
@@ -482,7 +495,7 @@ def test_the_legend_names_what_is_drawn_and_nothing_else(run, page):
 @pytest.mark.parametrize("step", [1, 12, 28])
 def test_what_is_to_come_is_covered_from_now_on(step, page):
     shown = seen("retries", step, grows=True)
-    now = shown.x(shown.recording.steps[step - 1].at_ms)
+    now = shown.x(shown.recording.steps[step - 1].at_ms or step)
     cover = page(f"/retries?step={step}").one(id="future")
 
     assert f"{now}%" == cover.one("line")["x1"] == cover.one("rect")["x"]
@@ -519,7 +532,8 @@ def test_the_page_says_when_the_axis_counts_steps(page):
         return len(told), shown.one(class_="picture-scroll")["aria-label"].split(",")[1]
 
     assert (1, " steps across") == told("/fan-out")
-    assert (0, " time across") == told("/retries")
+    assert (1, " steps across") == told("/retries?step=10")
+    assert (0, " time across") == told("/retries?step=11") == told("/retries?future=1")
 
 
 # Charts of a crowd
@@ -532,19 +546,20 @@ CROWDS = [("retries/crowd", {"jobs": "60", "jitter": "full", "takes": "10"}), ("
 def test_the_numbers_of_the_charts_are_counts_of_facts(slug, given, grows):
     section = contents.section(slug)
     recording = section.record(params.read(section.Params, given))
-    found = charts.count(recording)
     steps = recording.steps
     for number in [*range(1, len(steps), 37), len(steps)]:
+        by_time = steps[number - 1].at_ms > 0 or not grows
+        found, at = charts.count(recording, by_time), attrgetter("at_ms" if by_time else "number")
         axis = found.axis(number, grows)
         width = charts.bucket(axis)
-        began = Counter(step.at_ms // width for step in steps[:number] if isinstance(step.fact, facts.Claimed))
+        began = Counter(at(step) // width for step in steps[:number] if isinstance(step.fact, facts.Claimed))
         counts = found.attempts(number, width)
         lanes = charts.over_time(found, number, charts.in_lanes(recording.state_at(number)), axis)
 
         assert sum(began.values()) == sum(counts)
         assert all(began[nth] == count for nth, count in enumerate(counts[:-1]))
-        for nth in range(steps[number - 1].at_ms // width):
-            before = max((step.number for step in steps if step.at_ms < (nth + 1) * width), default=0)
+        for nth in range(at(steps[number - 1]) // width):
+            before = max((step.number for step in steps if at(step) < (nth + 1) * width), default=0)
             state = recording.state_at(before)
             assert charts.in_lanes(state) == tuple(values[nth] for values in lanes.values())
         assert charts.in_lanes(recording.state_at(number)) == tuple(values[-1] for values in lanes.values())
@@ -569,7 +584,7 @@ def test_the_limit_of_the_provider_is_a_line_in_the_chart_of_attempts(page):
 
     assert [] == limits(0)
     assert 1 == len(limits(3))
-    assert [] == limits(3, step=70), "it counts in 100 ms, and takes all three in the first of them"
+    assert [] == limits(3, step=70), "it takes three in 100 ms, and steps take no time"
 
 
 def test_of_a_crowd_nothing_later_is_sent(app):

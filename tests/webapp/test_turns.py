@@ -346,8 +346,8 @@ def test_each_view_that_looks_at_all_steps_lets_others_go(client, greenlets):
     values = section.Params(rows=30)
     here = asked.moment_of(section, values)
 
-    assert turns_of_another(lambda: picture.pieces(here.recording))[0] >= here.last
-    assert turns_of_another(lambda: charts.count(here.recording))[0] >= here.last
+    assert turns_of_another(lambda: picture.pieces(here.recording, by_time=True))[0] >= here.last
+    assert turns_of_another(lambda: charts.count(here.recording, by_time=True))[0] >= here.last
     assert turns_of_another(lambda: as_text(here.recording, steps=True))[0] >= here.last
     assert turns_of_another(lambda: here.recording.version)[0] >= here.last
 

@@ -16,7 +16,7 @@ ROOT = Path(__file__).resolve().parents[3]
 
 def drawn(recording):
     """A picture without its titles, and the life of a job at each step."""
-    found = picture.pieces(recording)
+    found = picture.pieces(recording, by_time=recording.steps[-1].at_ms > 0)
     rows = [
         (
             row.label,
