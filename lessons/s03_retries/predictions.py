@@ -46,7 +46,7 @@ def when_the_receipt_goes_out(run: Run) -> Ask:
         right=in_s(sent.at_ms),
         shown=sent,
         reply=f"The attempts are at {', '.join(tried[:-1])} and {tried[-1]}. "
-        f"At {tried[-2]} the provider was still down, and the next pause went past its return.",
+        f"At {tried[-2]} the provider was still down, and it came back during the next pause.",
         otherwise=f"Add up the pauses, {s(p.base_ms)}, then twice that, then twice again: "
         f"the attempts are at {', '.join(tried)}. The first one after {s(p.provider_up_at_ms)} sends the receipt.",
         telling=f"{s(sent.at_ms)} | 7.19 s | at 0 s, 1 s and 3 s",
@@ -91,7 +91,7 @@ def when_the_receipt_is_given_up(run: Run) -> Ask:
         right=f"at {s(buried.at_ms)}",
         shown=buried,
         reply=f"{p.max_attempts} attempts have {len(pauses_s)} pauses between them: {' + '.join(pauses_s)} seconds. "
-        "That is no match for an hour, so nearly all receipts of that hour are given up.",
+        "That is far less than an hour, so nearly all receipts of that hour are given up.",
         telling=f"{s(buried.at_ms)} | 15 seconds | are given up",
     )
 
@@ -110,7 +110,7 @@ def the_first_try_is_no_attempt(run: Run) -> Wrong:
 def the_pause_is_always_the_base(run: Run) -> Wrong:
     p = run.params
     end_ms = (p.max_attempts - 1) * p.base_ms
-    reply = "Only the first pause is as short as the base. Each further one is twice the pause before it."
+    reply = f"Only the first pause is {s(p.base_ms)}. Each further one is twice the pause before it."
     return f"at {s(end_ms)}", reply, run.after(end_ms)
 
 
@@ -127,15 +127,15 @@ def how_many_come_back_at_once(run: Run) -> Ask:
     nth, due = next((nth, len(fact.due)) for nth, fact in enumerate(run.facts(ClockMoved), start=1) if fact.due)
     moved = run.find(ClockMoved, nth=nth)
     return Ask(
-        title="How many receipts come back in the same moment?",
+        title="How many receipts come back at the same time?",
         question=f"{p.receipts} receipts have all failed at t=0 s, and each has a pause of "
-        f"{s(p.base_ms)}. How many of them are due at t={s(p.base_ms)}, in the same moment?",
+        f"{s(p.base_ms)}. How many of them are due at t={s(p.base_ms)}?",
         before=moved,
         right=due,
         shown=moved,
         reply="They failed together and have the same pause, so they come back together: a provider that has just "
-        "recovered would get all of them at once. A pause spreads nothing. Chance in the pause, called jitter, does.",
-        otherwise="All of them failed at t=0 s, and all have the same pause. So all are due in the same moment.",
+        "recovered would get all of them at once. Equal pauses do not spread jobs out. Random ones do: jitter.",
+        otherwise="All of them failed at t=0 s, and all have the same pause. So all are due at the same moment.",
         telling="all at once | at the same moment | come back together | coming back together"
         " | hit the provider | a peak of",
     )
@@ -155,6 +155,6 @@ def jobs_keep_their_distance(run: Run) -> Wrong:
     first = run.find(Retried)
     same = [step for step in run.all(Retried) if step.job == first.job and step.at_ms == first.at_ms]
     return len(same), (
-        "They were tried one after the other, but the clock did not move meanwhile. So they failed in the same moment, "
-        "and with equal pauses they come back in the same moment."
+        "They were tried one after the other, but the clock did not move meanwhile. So they failed at the same moment, "
+        "and with equal pauses they come back at the same moment."
     )

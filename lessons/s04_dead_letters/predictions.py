@@ -8,8 +8,8 @@ from lessons.run.facts import Buried, Claimed, ClockMoved, Replayed
 def how_often_a_bad_address_is_tried(run: Run) -> Ask:
     p, buried = run.params, run.find(Buried, job="job-1")
     return Ask(
-        title="How often is the bad address tried?",
-        question="The address of job-1 has no @. The handler sees that, and raises an error that says so. "
+        title="How many times is the bad address tried?",
+        question="The address of job-1 has no @. The handler sees that, and raises a PermanentJobError. "
         f"A job may have {p.max_attempts} attempts. How many will job-1 have?",
         before=buried,
         right=counted(len(run.all(Claimed, job="job-1"))),
@@ -48,8 +48,8 @@ def when_the_invoice_is_given_up(run: Run) -> Ask:
         before=run.find(ClockMoved),
         right=buried.at_ms // 1_000,
         shown=buried,
-        reply=f"The attempts are at {', '.join(map(s, tries))}. The last one fails too, and then nobody waits "
-        "any more: the job is a dead letter in the same moment.",
+        reply=f"The attempts are at {', '.join(map(s, tries))}. The last one fails too, and no pause follows "
+        "it: the job becomes a dead letter at once.",
         otherwise=f"There are {p.max_attempts} attempts with {p.max_attempts - 1} pauses between them, "
         f"and the pauses add up: the attempts are at {', '.join(map(s, tries))}.",
         telling="3 s and 7 s | due at 31 s | at 3 s, succeeds",

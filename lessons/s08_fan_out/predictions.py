@@ -14,18 +14,18 @@ def how_many_jobs_two_publications_make(run: Run) -> Ask:
         before=ignored[0],
         right=len(first),
         shown=ignored[-1],
-        reply="The id of each job follows from the id of the event. So each queue has a job of that id already, "
+        reply="The id of each job is built from the id of the event. So each queue has a job of that id already, "
         "and ignores the repeat.",
         otherwise=f"The first publication made {len(first)} jobs. The second one tries to add the same ids, "
         "and each queue ignores an id that it has.",
-        telling="follow from the event | the second time makes none",
+        telling="built from the event | the second time creates none",
     )
 
 
 @how_many_jobs_two_publications_make.wrong
 def each_publication_adds_its_jobs(run: Run) -> Wrong:
     return run.params.publishes * len(run.all(Enqueued)), (
-        "The checkout does try to add three more. But their ids follow from the event, so they are the same ids again, "
+        "The checkout does try to add three more. But their ids are built from the event's, so they are the same, "
         "and each queue ignores an id that it has."
     )
 
@@ -44,7 +44,7 @@ def how_often_the_items_are_picked(run: Run) -> Ask:
         title="One job for all three, and loyalty fails: how many picks?",
         question="Here one job serves all three: first the receipt, then the pick in the warehouse, then the points. "
         f"Loyalty has just failed, and it will fail {p.failures} times in all before it works. "
-        "How often are the items of this one order picked?",
+        "How many times are the items of this one order picked?",
         before=run.find(FoundNothing),
         right=len(picks),
         shown=picks[-1],

@@ -114,15 +114,15 @@ CHECKLIST = {
         the manual clock                       | the program moves the clock by hand
         1, 2, 4, 8 and so on                   | 1 s, 2 s, 4 s, 8 s
         a cap                                  | never more than the cap of 60 s
-        doubling brings them back together     | Jobs that fail together also come back together
-        jitter: half and full                  | keeps half the pause and leaves the other half to chance
-        chance is a parameter                  | makes the pauses random
-        always 1 in the demos                  | the full pause
+        doubling brings them back together     | With equal pauses they also come back together
+        jitter: half and full                  | keeps half the pause and picks the other half at random
+        chance is a parameter                  | by making the pauses random
+        always 1 in the demos                  | always returns 1, so no pause is shortened
         each job is independent                | It does not wait for the receipt: each job is on its own
         failed at                              | fails at 0 s, 1 s and 3 s
         went out                               | at 7 s
         the checkout had answered              | the checkout answered after 10 ms
-        how long: outage                       | should outlast a usual outage
+        how long: outage                       | long enough to outlast a typical outage
         how long: of use                       | stop when the result is no longer useful
         a receipt                              | after five hours
         a login code                           | after five minutes
@@ -130,7 +130,7 @@ CHECKLIST = {
         corrected: an hour of outage           | too soon for an outage of an hour
         corrected: 66 attempts                 | 66 attempts would be enough
         corrected: overtaking                  | Once it is due again, it overtakes them in turn
-        full jitter                            | leaves all of it to chance
+        full jitter                            | picks all of it at random
         full jitter is kindest                 | kindest to the provider
         full jitter's cost                     | some retries come almost at once
         attempts count from the first          | one try and four retries
@@ -141,22 +141,22 @@ CHECKLIST = {
         the bad address                        | an address without an @
         the bad template                       | template crashes the PDF renderer
         one attempt                            | given up after one attempt
-        permanent goes straight                | so there is no second try: it could not help
+        permanent goes straight                | so there is no second try, which would only fail again
         four attempts                          | all four attempts, at 0 s, 1 s, 3 s and 7 s
-        not a bin, an inbox                    | no place for rubbish. It is an inbox for people
+        not a bin, an inbox                    | an inbox that somebody has to read, and not as a rubbish bin
         alert                                  | Raise an alarm while it is not empty
         fix the cause                          | repair the cause, in the data or in the code
         replay                                 | replay the dead jobs
         classify in the handler                | The handler knows most about an error
         permanent: validation                  | data that breaks a rule
         permanent: not found                   | "not found"
-        permanent: 4xx                         | a 4xx answer
-        except 408 and 429                     | also 408 and 429
+        permanent: 4xx                         | most 4xx answers
+        except 408 and 429                     | also 408 (time-out) and 429
         transient: timeouts                    | a time-out, no connection, a 5xx answer
-        when unsure                            | treat it as transient
-        the limit stops it                     | the limit on attempts ends it
-        PermanentJobError                      | The handler raises a PermanentJobError
-        corrected: not found                   | "Not found" needs a second thought
+        when unsure                            | assume that it is transient
+        the limit stops it                     | try again, up to the limit on attempts
+        PermanentJobError                      | a handler raises PermanentJobError
+        corrected: not found                   | Be careful with "not found"
         corrected: crashes and the limit       | 11 claims in 300 s with a limit of 5
         corrected: the limit at each claim     | ends it at 150 s
     """,
@@ -226,25 +226,25 @@ CHECKLIST = {
         corrected: enqueue before the commit   | looks for the order too early
     """,
     "/fan-out": """
-        three teams                            | work for three services: e-mail | the warehouse picks | loyalty
+        three teams                            | three services: one sends the receipt | warehouse picks | loyalty
         the word                               | fan-out, or publish/subscribe
         own queue each                         | a job in its own queue
-        slow warehouse                         | A slow warehouse delays no receipt
-        failing loyalty                        | fail and retry alone
+        slow warehouse                         | A slow warehouse does not hold up the receipts
+        failing loyalty                        | only its job is tried again
         published twice                        | when it is not sure that the first time worked
         one job each                           | Each subscriber still has one job
-        derived ids                            | The ids of the jobs follow from the event's id
+        derived ids                            | The ids of the jobs are built from the event's id
         in-process emitter                     | event emitter
-        its weakness                           | If it crashes, or a listener raises an error, the event is gone
+        its weakness                           | that process crashes, or a listener raises an error, the event is gone
         durable queues                         | A queue keeps it
-        order                                  | What comes first is not certain
-        everything overtakes it                | newer ones overtake it
+        order                                  | A later event can arrive first
+        everything overtakes it                | newer jobs overtake a failed one while it waits
         corrected: overtakes nothing           | it overtakes newer ones too
         consumers without order                | consumers that do not care what comes first
-        versions                               | put a version into the message and ignore an older one
-        Kafka                                  | Kafka keeps the sequence within a partition
-        SQS FIFO                               | SQS FIFO queue within a message group
-        per key and at a price                 | nothing says what comes first. Keeping the sequence costs throughput
+        versions                               | put a version into the message and ignore any that is older
+        Kafka                                  | Kafka does this with its partitions
+        SQS FIFO                               | SQS with the message groups of its FIFO
+        per key and at a price                 | can still pass one another, and keeping the sequence costs throughput
     """,
     "/testing": """
         time is controlled                     | The tests give it a manual clock

@@ -194,7 +194,7 @@ def test_a_provider_with_a_limit_is_spared_by_jitter_as_the_text_says(ran):
     sent = [int(recording.printed[0].split("sent: ")[1].split(",")[0]) for recording in last]
     again = [Counter(at_ms // 1_000 for at_ms, attempt in starts(one) if attempt > 1) for one in last]
 
-    assert f"so three attempts send only {sent[0]} of them." in text
+    assert f"only {sent[0] // 3} get through at each of the three attempts, {sent[0]} in all." in text
     assert [200, 200] == sent[1:]
     assert [False, True, True] == [max(calls.values()) < 50 for calls in again]
 
@@ -231,7 +231,7 @@ def test_a_backlog_of_3000_drains_as_the_text_says(ran):
 def test_the_text_says_who_protects_the_provider_with_the_time_that_a_mail_takes():
     mail_ms, text = contents.section("sync-checkout").Params().mail_ms, contents.chapter("retries").text
 
-    assert "the number of your workers is such a limit" in text
+    assert "the number of your workers is one such limit" in text
     assert f"needs {mail_ms} ms for a mail makes at most {1_000 // mail_ms} calls in a second" in text
     assert f"three workers make {3 * 1_000 // mail_ms}," in text
 
