@@ -122,6 +122,7 @@ addEventListener("scroll", () => {
   read ??= scrollY; // a page that is loaded again scrolls to where it was
   if (Math.abs(scrollY - read) > innerHeight / 3) $("#ask").classList.add("read");
 }, { passive: true });
+document.addEventListener("click", ({ target }) => target.matches(".read-on") && $("#ask").classList.add("read"));
 
 // Another run, or another way to look at this one, with all that is about it.
 const show = (address, history = {}) =>

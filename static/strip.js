@@ -28,7 +28,7 @@ function spare() {
   if (room < 0) return; // a row that is too high scrolls
   box.querySelector(".drawn").removeAttribute("style"); // the room that keepInView has made to scroll in
   box.scrollTop = 0;
-  box.dataset.spared = spared.length ? `${spared.length} more ${spared[1] ? "rows" : "row"}` : "";
+  box.dataset.spared = spared.length ? `+${spared.length} ${spared[1] ? "rows" : "row"}` : "";
 }
 
 document.addEventListener("htmx:after:swap", spare);

@@ -377,6 +377,17 @@ def test_on_a_phone_an_answer_does_not_cover_the_heading_that_one_goes_to(open_p
     expect(page.locator(".outcome")).to_be_hidden()
 
 
+@pytest.mark.parametrize("script", [True, False], ids=["script", "no-script"])
+def test_on_a_phone_an_answer_gives_way_to_the_text_that_it_has_unfolded(open_page, script) -> None:
+    phone = {"viewport": {"width": 390, "height": 844}, "reduced_motion": "reduce", "java_script_enabled": script}
+    page = open_page(ASKING, **phone)
+    page.get_by_role("button", name="Skip", exact=True).click()
+    page.get_by_role("link", name="Read on", exact=True).click()
+
+    expect(page.locator(".outcome")).to_be_hidden()
+    assert gate(page).locator("p, li").first.evaluate(BEGINS_IN_VIEW)
+
+
 def test_who_has_asked_for_everything_and_for_whole_runs_gets_both_on_the_next_page(open_page) -> None:
     page = open_page("/retries")
     page.get_by_role("link", name="Show everything").click()

@@ -881,10 +881,17 @@ def test_the_whole_stage_has_the_rows_for_which_the_strip_has_no_room(open_page)
 def test_the_strip_keeps_both_workers_of_a_redelivery_and_says_what_it_leaves_out(open_page, width) -> None:
     page = open_page("/redelivery?step=11", viewport={"width": width, "height": 800})
     expect(page.locator(".picture-row:not(.unseen) bdi")).to_contain_text(["worker A", "worker B", "Ada"])
-    assert "more row" in page.locator(".picture-scroll").evaluate("one => getComputedStyle(one, '::before').content")
+    assert " row" in page.locator(".picture-scroll").evaluate("one => getComputedStyle(one, '::before').content")
 
     page.set_viewport_size({"width": 800, "height": width})
     assert page.locator("#lab").bounding_box()["height"] < 0.55 * width
+
+
+@pytest.mark.parametrize(("query", "said"), [("step=3", "none"), ("max_attempts=3", '"Changed run"')])
+def test_the_strip_says_that_a_run_is_changed(open_page, query, said) -> None:
+    page = open_page(f"/retries?{query}", viewport={"width": 390, "height": 844})
+
+    assert said == page.locator("#picture").evaluate("one => getComputedStyle(one, '::before').content")
 
 
 def test_of_a_crowd_the_strip_shows_the_lanes_that_have_jobs(open_page) -> None:
