@@ -37,6 +37,7 @@ IDLE_IN_SCRIPT = re.compile(r"""^ *(?://.*)?\n|^ +|(?<=[;{,]) // (?:[^"'`\n]|\b'
 # Spaces beside signs, too; but from a template or a slash on, which may begin a pattern, a line stays as it is.
 BESIDE_SIGNS = re.compile(r"""("[^"\n\\]*"|'[^'\n\\]*'|["'`/\\].*)| (?=[=(){}?:&|<>*!\[])|(?<=[=(){}?:&|<>,;*]) """)
 LINE_ENDS = re.compile(r"^((?!.*//).*(?:[;{,]|(?=\n\})))\n", re.MULTILINE)  # but for those that may end a comment
+LAST_SEMICOLON = re.compile(r"^((?!.*//).*);(?=\n\})", re.MULTILINE)
 IDLE_IN_SHEET = re.compile(
     r"""/\*.*?\*/\s*|("[^"\n]*"|'[^'\n]*')|(?<=[{};:,>])\s+|;?\s+(?=[{}])| (?=>)|(?<= )0(?=\.\d)""", re.DOTALL
 )
@@ -131,7 +132,10 @@ def load(folder: Path) -> dict[str, Asset]:
 def _short(name: str, source: str) -> str:
     if name.endswith(".css"):
         return IDLE_IN_SHEET.sub(r"\1", source)
-    return LINE_ENDS.sub(r"\1", BESIDE_SIGNS.sub(r"\1", IDLE_IN_SCRIPT.sub("", source)))
+    source = IDLE_IN_SCRIPT.sub("", source)
+    for idle in (BESIDE_SIGNS, LAST_SEMICOLON, LINE_ENDS):
+        source = idle.sub(r"\1", source)
+    return source
 
 
 @cache  # many applications in one process, as in tests, compress a file once

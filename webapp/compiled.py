@@ -2,6 +2,8 @@
 
 from contextlib import suppress
 from importlib.metadata import PackageNotFoundError, version
+from pathlib import Path
+from zlib import crc32
 
 from jinja2.bccache import Bucket, BytecodeCache, FileSystemBytecodeCache
 
@@ -9,6 +11,7 @@ try:
     JINJA = version("jinja2")  # another one compiles in another way
 except PackageNotFoundError:
     JINJA = "here"  # in a browser it is plain files, and so are the compiled ones, until the page is left
+SETTINGS = crc32(Path(__file__).with_name("drawing.py").read_bytes())  # Jinja looks only at a template's own source
 
 
 class Compiled(FileSystemBytecodeCache):
@@ -21,7 +24,7 @@ class Compiled(FileSystemBytecodeCache):
 
 def _kept() -> BytecodeCache | None:
     with suppress(RuntimeError, OSError):  # there may be no such folder, or it may be somebody else's
-        return Compiled(pattern=f"queue-lab-{JINJA}-%s.cache")
+        return Compiled(pattern=f"{JINJA}-{SETTINGS:x}-%s.cache")
     return None
 
 
