@@ -212,7 +212,11 @@ function press(id, held = false) {
   waiting++;
   return stepping = stepping.then(async () => {
     const link = $(`#${id}:not([aria-disabled])`);
-    if (link && !(await shownKnown(link))) await go(link.href, { move: Number(link.dataset.move ?? 0) });
+    if (!link || (await shownKnown(link))) return;
+    const before = at();
+    await go(link.href, { move: Number(link.dataset.move ?? 0) });
+    // Only the server can end a play. Where it is away the play has ended by now, and the press still counts.
+    if (at() === before && $("#unreached").textContent) await shownKnown(link);
   }).finally(() => waiting--);
 }
 // Steps on, or back with -1.

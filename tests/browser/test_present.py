@@ -60,6 +60,16 @@ def test_a_large_run_is_shown_in_whole_things_for_the_last_row(open_page, run) -
         expect(panel.locator("[data-columns]")).to_have_text(f"columns not shown: {left_out}")
 
 
+def test_a_printed_line_is_large_enough_as_a_sentence_after_a_longer_one_has_made_them_smaller(open_page) -> None:
+    page = open_page("/redelivery?view=present&step=8", viewport={"width": 1024, "height": 768})
+    for step in (10, 11, 12):
+        page.keyboard.press("PageDown")
+        at_step(page, step)
+
+    expect(page.locator(".kind-print .sentence")).to_be_visible()
+    assert [] == page.evaluate(WRONG)
+
+
 @on_each_screen()
 def test_the_browsers_own_zoom_enlarges(open_page, screen) -> None:
     letters = []
@@ -319,6 +329,18 @@ def test_a_run_that_is_shown_goes_on_and_back_while_the_server_is_away(open_page
     expect(page.locator("#unreached")).to_contain_text("can be shown")
     page.context.set_offline(False)
     expect(page.locator("#unreached")).to_have_text("")
+
+
+def test_the_press_that_ends_a_play_counts_though_the_server_is_away(open_page) -> None:
+    page = open_page("/retries?step=3&view=present&pace=2000", errors=("ERR_", "Failed to fetch", "network error"))
+    page.wait_for_load_state("networkidle")
+    page.route(re.compile(r"/stream\?(?!.*still=1)"), lambda route: route.abort())
+    page.keyboard.press("k")
+    expect(page.locator(".tape")).to_be_attached()
+    page.context.set_offline(True)
+    page.keyboard.press("PageDown")
+
+    at_step(page, 5)
 
 
 def test_without_a_server_a_step_that_is_joined_to_another_leads_to_the_next_stop(open_page) -> None:

@@ -750,6 +750,8 @@ LOOK = """async ({ count = 1, only = [transport.dataset.step], scroll = false })
       const cut = box.scrollHeight > box.clientHeight + 1 || box.scrollWidth > box.clientWidth + 1;
       if (cut && box.clientWidth) told.add(`step ${step}: ${box.id || box.className} is cut`);
     }
+    const letters = parseFloat(getComputedStyle(moment.querySelector(".sentence")).fontSize);
+    if (letters < 0.0219 * innerHeight) told.add(`step ${step}: the sentence is too small`);
     const changed = innerWidth >= 1024 && moment.querySelector(".changed span");
     if (changed && changed.scrollHeight > changed.clientHeight + 3) told.add("what is changed is cut");
     for (const name of moment.querySelectorAll(".picture-row:not(.left-out) bdi")) {
