@@ -11,7 +11,7 @@ from lessons.run.facts import Claimed
 from lessons.run.recording import Recording
 from lessons.run.state import LANES, State
 from lessons.run.words import in_seconds
-from webapp.picture import LEAST_END_MS, MARGIN, WIDTH, Axis, extent, round_up, rounds
+from webapp.picture import LEAST_END_MS, LEAST_STEPS, MARGIN, WIDTH, Axis, extent, round_up, rounds
 from webapp.turns import let_others_go
 
 MOST_BUCKETS = 50
@@ -47,7 +47,7 @@ class Counted:
         return self._value(number)
 
     def axis(self, number: int, grows: bool) -> Axis:
-        least = LEAST_END_MS if self.by_time else 1
+        least = LEAST_END_MS if self.by_time else LEAST_STEPS
         return Axis(round_up(max(self._value(number), least)) if grows else max(self.end, least), self.by_time)
 
     def attempts(self, number: int, width: int) -> list[int]:
@@ -148,7 +148,7 @@ def attempts_chart(counts: Sequence[int], width: int, axis: Axis, most: int = 0,
     words = f"{sum(counts):,} so far"
     if any(counts):
         words += f", at most {counts[peak]:,} from {when(peak * width, axis)}"
-    value = f"in each {span(width, axis)}"
+    value = f"per {span(width, axis)}"
     return Chart(
         "attempts", value, "".join(bars), ATTEMPTS_HEIGHT, most, words, line, f"takes {limit:g}" if limit else ""
     )
@@ -204,7 +204,7 @@ def table(counted: Counted, number: int, axis: Axis) -> list[Line]:
 
 def when(value: int, axis: Axis) -> str:
     """A moment of the axis in words."""
-    return in_seconds(value) if axis.by_time else f"step {value}"
+    return in_seconds(value) if axis.by_time else f"step {max(value, 1)}"
 
 
 def span(width: int, axis: Axis) -> str:

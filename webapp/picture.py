@@ -30,7 +30,7 @@ MOST_LEVELS = 5  # of marks at one time; further ones are counted
 MOST_TRACKS = 4  # of leases that an actor has at one time
 MOST_WORDS = 6
 BAR_HEIGHT, MARK_HEIGHT = 18, 15  # pixels
-LEAST_END_MS = 10
+LEAST_END_MS, LEAST_STEPS = 10, 5  # of an axis that grows
 NEVER = 10**9
 GROUPS = ("actor", "job", "party")
 BARS = (*LANES, "orphan", "busy")
@@ -181,7 +181,7 @@ class Pieces:
 
     def axis(self, step: Step, grows: bool) -> Axis:
         """The axis at a step: as long as the run, or one that `grows` by 1, 2, 5 and tells nothing of what comes."""
-        now, least = self.now(step), LEAST_END_MS if self.by_time else 1
+        now, least = self.now(step), LEAST_END_MS if self.by_time else LEAST_STEPS
         return Axis(round_up(max(now, least)) if grows else self.end, self.by_time)
 
     def now(self, step: Step) -> int:

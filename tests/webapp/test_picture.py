@@ -339,10 +339,23 @@ def test_a_run_of_one_step_is_drawn():
     assert [["print"]] == [[sign.kind for sign in row.signs] for row in shown.rows]
 
 
-def test_a_lease_that_is_drawn_across_steps_ends_beyond_all_of_them():
-    shown = seen("redelivery", 2, grows=True)
+@pytest.mark.parametrize("base_ms", [2, 5, 1_000])
+def test_the_shortest_pause_ends_beyond_all_steps_that_take_no_time(base_ms):
+    shown = seen("retries", 10, grows=True, base_ms=base_ms)
 
-    assert [("known", shown.x(1.5), 100)] == bars(shown["worker A"], "known")
+    assert [("known", shown.x(3.5), 100)] == bars(shown["job-1"], "known")
+
+
+def test_ten_steps_and_ten_milliseconds_are_different_axes(app):
+    section = contents.section("job-queue")
+    values = params.read(section.Params, {"ops": "enqueue " * 6 + "advance.5"})
+    here = Asked(section, values, section.record(values))
+    with app.test_request_context("/"):
+        before, after = (pictured(here.at(number)) for number in (here.last - 1, here.last))
+
+        assert 'hx-target="#picture"' in moment.change(here.at(here.last - 1), here.at(here.last))
+    assert (True, False) == ("from step" in before, "from step" in after)
+    assert (True, False) == (">step</text>" in before, ">step</text>" in after)
 
 
 @pytest.mark.parametrize("end", [size * 10**power for power in range(1, 7) for size in (1, 2, 5)])
@@ -358,7 +371,7 @@ def test_an_axis_that_grows_tells_nothing_of_what_comes():
     def axes(grows):
         return list(dict.fromkeys(seen("retries", number, grows).axis for number in range(1, 29)))
 
-    in_steps = [picture.Axis(end, by_time=False) for end in (1, 2, 5, 10)]
+    in_steps = [picture.Axis(end, by_time=False) for end in (5, 10)]
 
     assert [*in_steps, *(picture.Axis(end, by_time=True) for end in (1_000, 5_000, 10_000))] == axes(grows=True)
     assert [picture.Axis(8_000, by_time=True)] == axes(grows=False)
@@ -576,6 +589,10 @@ def test_a_crowd_has_charts_and_the_numbers_beside_them(page):
     ]
     assert f"calls: {sum(int(row[1]) for row in rows)}," in page(f"{address}&step=last").one(class_="log").text
     assert "60" == shown.one(id="row-done").one("b").text
+
+
+def test_a_table_of_steps_begins_with_the_first_one(page):
+    assert "step 1" == page("/retries/crowd?jobs=60&step=100").one(id="chart-table").all("td")[0].text
 
 
 def test_the_limit_of_the_provider_is_a_line_in_the_chart_of_attempts(page):
