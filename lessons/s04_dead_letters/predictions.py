@@ -16,7 +16,8 @@ def how_often_a_bad_address_is_tried(run: Run) -> Ask:
         shown=buried,
         reply="The handler says that the error is permanent. No retry repairs an address, "
         f"so the job goes to the dead letters at once, with {counted(p.max_attempts - 1)} unused.",
-        telling="after one attempt | does not repair data | another try cannot help | no second try | gives up then",
+        telling="after one attempt | does not repair data | another try cannot help | no second try | gives up then"
+        " | not to try again",
     )
 
 

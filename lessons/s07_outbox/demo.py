@@ -32,11 +32,11 @@ class Params:
     hasty: str = params.choice(
         "none",
         {
-            "none": "Nobody",
-            "permanent": "Order 1000, and its worker takes “not found” for permanent",
-            "transient": "Order 1000, and its worker tries again",
+            "none": "No",
+            "permanent": "Yes, and the worker gives up at “not found”",
+            "transient": "Yes, and the worker tries again",
         },
-        label="Publishes before it saves",
+        label="Order 1000 is published too early",
         help="A worker gets the job at once, before there is such an order. This comes before the outage.",
     )
     rows: int = params.whole(

@@ -133,7 +133,7 @@ CHECKLIST = {
         full jitter                            | picks all of it at random
         full jitter is kindest                 | kindest to the provider
         full jitter's cost                     | some retries come almost at once
-        attempts count from the first          | one try and four retries
+        attempts count from the first          | five attempts are that one plus four retries
     """,
     "/dead-letters": """
         will never succeed                     | A job that cannot succeed is a poison message
@@ -157,8 +157,8 @@ CHECKLIST = {
         the limit stops it                     | try again, up to the limit on attempts
         PermanentJobError                      | a handler raises PermanentJobError
         corrected: not found                   | Be careful with "not found"
-        corrected: crashes and the limit       | 11 claims in 300 s with a limit of 5
-        corrected: the limit at each claim     | ends it at 150 s
+        corrected: crashes and the limit       | With a limit of 5 there are 11 claims in 300 s
+        corrected: the limit at each claim     | gives up on the job at 150 s
     """,
     "/redelivery": """
         claims, sends, dies                    | claims the receipt for order 1001, sends it and dies
@@ -239,7 +239,7 @@ CHECKLIST = {
         durable queues                         | A queue keeps it
         order                                  | A later event can arrive first
         everything overtakes it                | newer jobs overtake a failed one while it waits
-        corrected: overtakes nothing           | it overtakes newer ones too
+        corrected: overtakes nothing           | it jumps ahead of newer ones
         consumers without order                | consumers that do not care what comes first
         versions                               | put a version into the message and ignore any that is older
         Kafka                                  | Kafka does this with its partitions

@@ -232,6 +232,13 @@ def test_each_link_of_the_text_leads_to_a_moment_of_a_run(section):
 
 
 @each_section
+def test_a_link_to_another_run_leads_to_where_its_sentence_can_be_seen(section):
+    """And not to its first step, at which all runs look alike."""
+    for label, there, asked, step in links(section):
+        assert step or there.controls or asked == there.Params(), f"{label} names no step"
+
+
+@each_section
 def test_each_link_changes_the_run_or_leads_to_a_moment(section):
     for label, there, asked, step in links(section):
         way_there = there != section and asked == there.Params() and not step

@@ -44,7 +44,7 @@ def run(p: Params, lab: Recorder) -> None:
                 continue
             deliveries.append(f"{seconds(clock.now())}s")
             yield work(p.dies_after_ms)
-            lab.crash(f"of {job.id}: its picture is larger than the memory")
+            lab.crash(f"of {job.id}: its image does not fit in memory")
 
     def supervisor() -> Actor:
         while clock.now() <= p.watched_ms:
