@@ -108,7 +108,7 @@ document.addEventListener("htmx:after:swap", () => {
   if (!told) return;
   waiting = null;
   read = scrollY;
-  spoken.textContent = told.innerText;
+  spoken.textContent = told.innerText.replace("Read on", "");
   if ([document.body, $("#transport")].includes(document.activeElement)) $("#ask").focus({ preventScroll: true });
   $("#ask").scrollIntoView({ block: "nearest" });
 });
@@ -122,7 +122,13 @@ addEventListener("scroll", () => {
   read ??= scrollY; // a page that is loaded again scrolls to where it was
   if (Math.abs(scrollY - read) > innerHeight / 3) $("#ask").classList.add("read");
 }, { passive: true });
-document.addEventListener("click", ({ target }) => target.matches(".read-on") && $("#ask").classList.add("read"));
+// The text is where the reader has left it, which the link cannot know.
+document.addEventListener("click", (event) => {
+  if (!event.target.closest(".read-on")) return;
+  event.preventDefault();
+  $("#ask").classList.add("read");
+  $("#transport").focus({ preventScroll: true });
+});
 
 // Another run, or another way to look at this one, with all that is about it.
 const show = (address, history = {}) =>

@@ -13,7 +13,7 @@ async function show(address, stopped) {
   const signal = AbortSignal.any([stopped, AbortSignal.timeout(5000)]);
   const page = new DOMParser().parseFromString(await (await fetch(address, { signal })).text(), "text/html");
   for (const part of [".sentence", ".picture-scroll"]) figure.querySelector(part).replaceWith(page.querySelector(part));
-  return page.querySelector("#t-next:not([aria-disabled])")?.href;
+  return Number(page.querySelector("#transport").dataset.step) < figure.dataset.to && page.querySelector("#t-next").href;
 }
 
 async function play(stopped) {

@@ -103,6 +103,8 @@ addEventListener("scroll", () => {
   if (!following || (free && !readsOn) || !reading) return;
   settling = setTimeout(() => {
     const read = beingRead();
+    // A question that is answered keeps the stage until a later stop comes.
+    if (at?.matches(".gate:not(.folded)") && at.getBoundingClientRect().top <= readingLine() && !(read && isAhead(read))) return;
     if (read && read !== at) return bring(read, { quiet: true });
     if (read || !at || !before) return;
     at = null;

@@ -380,12 +380,29 @@ def test_on_a_phone_an_answer_does_not_cover_the_heading_that_one_goes_to(open_p
 @pytest.mark.parametrize("script", [True, False], ids=["script", "no-script"])
 def test_on_a_phone_an_answer_gives_way_to_the_text_that_it_has_unfolded(open_page, script) -> None:
     phone = {"viewport": {"width": 390, "height": 844}, "reduced_motion": "reduce", "java_script_enabled": script}
-    page = open_page(ASKING, **phone)
+    page = open_page("/redelivery", **phone)
+    gate(page).get_by_role("link", name="Predict first").click()
     page.get_by_role("button", name="Skip", exact=True).click()
     page.get_by_role("link", name="Read on", exact=True).click()
 
     expect(page.locator(".outcome")).to_be_hidden()
-    assert gate(page).locator("p, li").first.evaluate(BEGINS_IN_VIEW)
+    assert gate(page).locator("p, li").last.evaluate(BEGINS_IN_VIEW)
+
+
+@pytest.mark.parametrize("height", [667, 844])
+def test_reading_on_from_an_answer_leaves_the_text_where_it_is(open_page, height) -> None:
+    page = open_page("/job-queue", viewport={"width": 390, "height": height}, reduced_motion="reduce")
+    page.get_by_role("link", name="Predict first").first.click()
+    for shown in ("form.predict", ".outcome + form.predict"):
+        page.locator(shown).get_by_role("button", name="Skip", exact=True).click()
+    read_on = page.get_by_role("link", name="Read on", exact=True)
+    expect(read_on).to_be_in_viewport(ratio=0.99)
+    expect(page.locator("#verdict-said")).not_to_contain_text("Read on")
+    before = page.evaluate("scrollY")
+    read_on.click()
+
+    expect(page.locator(".outcome")).to_be_hidden()
+    assert before == page.evaluate("scrollY")
 
 
 def test_who_has_asked_for_everything_and_for_whole_runs_gets_both_on_the_next_page(open_page) -> None:

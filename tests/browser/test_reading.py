@@ -31,6 +31,7 @@ def test_the_run_of_the_start_page_has_room_up_to_its_end_and_its_button_keeps_a
     expect(button).to_have_text("Play this run", timeout=60_000)
 
     expect(button.locator("svg")).to_be_visible()
+    expect(figure.locator(".sentence")).to_contain_text("acks job-1")  # as it was before
     assert [figure.evaluate("one => one.clientHeight")] == page.evaluate("[...heights]")
 
 

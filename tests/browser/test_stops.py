@@ -319,6 +319,24 @@ def test_a_skip_in_the_text_leaves_the_stage_at_its_step(open_page) -> None:
     assert asked_at == step(page)
 
 
+def test_reading_on_from_an_answer_does_not_lead_back_to_a_stop_above_its_question(open_page) -> None:
+    page = open_page("/retries")
+    gate = page.locator("#ask-how-many-come-back-at-once")
+    gate.get_by_role("link", name="Predict first").click()
+    page.get_by_role("button", name="Skip", exact=True).click()
+    expect(page.locator(".outcome")).to_be_visible(timeout=60_000)
+    page.evaluate("document.addEventListener('stage:go', () => (window.gone = true))")
+    before = page.evaluate("scrollY")
+    page.mouse.move(200, 400)
+    page.mouse.wheel(0, 450)
+    page.wait_for_function("before => scrollY >= before + 440", arg=before)
+    page.evaluate(
+        "new Promise((done) => requestAnimationFrame(() => setTimeout(done, 300)))"
+    )  # it follows after 120 ms
+
+    assert not page.evaluate("window.gone")
+
+
 def test_below_the_last_stop_the_one_before_is_that_one(open_page) -> None:
     page = open_page("/redelivery?open=1", reduced_motion="reduce", viewport={"width": 1280, "height": 600})
     page.evaluate("scrollTo(0, 1e6)")
