@@ -37,7 +37,7 @@ IDLE_IN_SCRIPT = re.compile(r"""^ *(?://.*)?\n|^ +|(?<=[;{,]) // (?:[^"'`\n]|\b'
 # Spaces beside signs, too; but from a template or a slash on, which may begin a pattern, a line stays as it is.
 BESIDE_SIGNS = re.compile(r"""("[^"\n\\]*"|'[^'\n\\]*'|["'`/\\].*)| (?=[=(){}?:&|<>*!\[])|(?<=[=(){}?:&|<>,;*]) """)
 LINE_ENDS = re.compile(r"^((?!.*//).*(?:[;{,]|(?=\n\})))\n", re.MULTILINE)  # but for those that may end a comment
-LAST_SEMICOLON = re.compile(r"^((?!.*//).*);(?=\n\})", re.MULTILINE)
+LAST_SEMICOLON = re.compile(r"^((?!.*(?://|for\(|while\()).*);(?=\n\})", re.MULTILINE)  # of a loop it may be the body
 IDLE_IN_SHEET = re.compile(
     r"""/\*.*?\*/\s*|("[^"\n]*"|'[^'\n]*')|(?<=[{};:,>])\s+|;?\s+(?=[{}])| (?=>)|(?<= )0(?=\.\d)""", re.DOTALL
 )

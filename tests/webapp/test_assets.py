@@ -258,6 +258,8 @@ def test_the_same_text_is_gzipped_to_the_same_bytes(client):
         ("a.js", "const a = b ? 'c = d' : e(\"it's (f)\", g - -1);", "const a=b?'c = d':e(\"it's (f)\",g - -1);"),
         ("a.js", "a = /^id: (b)/;\nc = `d, ${e}`;", "a=/^id: (b)/;c=`d, ${e}`;"),
         ("a.js", 'a = "b\\", c";', 'a="b\\", c";'),
+        ("a.js", "if (a) {\n  b();\n}", "if(a){b()}"),
+        ("a.js", "if (a) {\n  for (;;);\n}", "if(a){for(;;);}"),
         ("a.js", 'a(); // "b",\nc();', 'a();// "b",\nc();'),
         ("a.js", 'say("a, // b");', 'say("a, // b");'),
         ("a.js", "say('a, // b');", "say('a, // b');"),
