@@ -139,9 +139,9 @@ def test_only_another_run_or_a_step_by_hand_frees_the_stage_and_a_reload_keeps_w
     expect(page.locator(".words .at")).to_have_count(1)
     read_on(page)
 
-    page.locator("#t-next").click()
+    page.locator("#t-back").click()
     expect(rejoin).to_be_visible()
-    page.locator("#t-back").click()  # to a moment that the text speaks of, but by hand
+    page.locator("#t-next").click()  # to a moment that the text speaks of, but by hand
     page.reload()
     expect(rejoin).to_be_visible()
     expect(page.locator(".words .at")).to_have_count(0)
