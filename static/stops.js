@@ -128,7 +128,7 @@ document.addEventListener("htmx:before:request", ({ detail: { ctx } }) => {
 });
 document.addEventListener("stage:link", ({ detail }) => {
   const stop = detail.closest(".stop");
-  [at, askedAt] = [stop ?? at, null];
+  [at, askedAt, reading] = [stop ?? at, null, false]; // the page may still be coming to rest
   free = !stop; // a chart's run is no stop: it stays until the reader goes on
   show();
 });

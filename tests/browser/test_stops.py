@@ -337,6 +337,19 @@ def test_reading_on_from_an_answer_does_not_lead_back_to_a_stop_above_its_questi
     assert not page.evaluate("window.gone")
 
 
+def test_a_link_that_is_clicked_as_the_page_comes_to_rest_keeps_the_stage(open_page) -> None:
+    page = open_page("/retries?open=1")
+    page.get_by_role("link", name="Three attempts").evaluate("""async (link) => {
+      link.scrollIntoView({ block: "end" });
+      link.dispatchEvent(new PointerEvent("pointerdown", { bubbles: true }));
+      link.click();  // the browser tells of the scrolling only in the next frame
+      await new Promise((done) => requestAnimationFrame(() => setTimeout(done, 300)));  // it follows after 120 ms
+    }""")
+
+    expect(page.locator(".words .at")).to_contain_text("Three attempts")
+    expect(page).to_have_url(re.compile("max_attempts=3"))
+
+
 def test_below_the_last_stop_the_one_before_is_that_one(open_page) -> None:
     page = open_page("/redelivery?open=1", reduced_motion="reduce", viewport={"width": 1280, "height": 600})
     page.evaluate("scrollTo(0, 1e6)")
