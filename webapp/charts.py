@@ -11,7 +11,7 @@ from lessons.run.facts import Claimed
 from lessons.run.recording import Recording
 from lessons.run.state import LANES, State
 from lessons.run.words import in_seconds
-from webapp.picture import LEAST_END_MS, LEAST_STEPS, MARGIN, WIDTH, Axis, extent, round_up, rounds
+from webapp.picture import MARGIN, WIDTH, Axis, extent, growing, round_up, rounds
 from webapp.turns import let_others_go
 
 MOST_BUCKETS = 50
@@ -47,8 +47,9 @@ class Counted:
         return self._value(number)
 
     def axis(self, number: int, grows: bool) -> Axis:
-        least = LEAST_END_MS if self.by_time else LEAST_STEPS
-        return Axis(round_up(max(self._value(number), least)) if grows else max(self.end, least), self.by_time)
+        if grows:
+            return growing(self._value(number), self.by_time)
+        return Axis(max(self.end, growing(0, self.by_time).end), self.by_time)
 
     def attempts(self, number: int, width: int) -> list[int]:
         """How many attempts began in each bucket of that width, the one of this step being the last."""

@@ -109,6 +109,11 @@ class Axis:
         return [(self.place(value - 0.5), str(value)) for value in values]
 
 
+def growing(now: int, by_time: bool) -> Axis:
+    """The shortest round axis that reaches to now."""
+    return Axis(round_up(max(now, LEAST_END_MS if by_time else LEAST_STEPS)), by_time)
+
+
 def _apart(ticks: list[tuple[float, str]]) -> bool:
     """Whether each label ends before the next one. The middle of each is at its place, but the last one ends there."""
     return all(
@@ -181,8 +186,7 @@ class Pieces:
 
     def axis(self, step: Step, grows: bool) -> Axis:
         """The axis at a step: as long as the run, or one that `grows` by 1, 2, 5 and tells nothing of what comes."""
-        now, least = self.now(step), LEAST_END_MS if self.by_time else LEAST_STEPS
-        return Axis(round_up(max(now, least)) if grows else self.end, self.by_time)
+        return growing(self.now(step), self.by_time) if grows else Axis(self.end, self.by_time)
 
     def now(self, step: Step) -> int:
         """How far the picture is drawn."""
