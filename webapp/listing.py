@@ -34,9 +34,9 @@ LONG_WORD = 24  # goes on below, after a bracket or before a dot, where it has n
 MOST_MARKED = 8_000  # characters: source of somebody's own can be made to take the lexer long
 
 
-# What a program has beside its story: being watched, and the choice of a queue.
+# What a program has beside its story: being watched, telling the lab what happens outside, and the choice of a queue.
 WHO = r"^\s*with lab\.(acting|doing)\("
-HARNESS = re.compile(rf"\blab\.(watch|watch_clock|connect|world|print|also_print|stand_by)\(|\bwhich_queue\b|{WHO}")
+HARNESS = re.compile(r"\blab\.\w+\(|\bwhich_queue\b")
 
 COMPARED: dict[type[ast.cmpop], Callable[[Any, Any], bool]] = {
     **{ast.Eq: operator.eq, ast.NotEq: operator.ne, ast.Is: operator.is_, ast.IsNot: operator.is_not},
@@ -95,8 +95,8 @@ def _asides(excerpt: Excerpt, statements: Sequence[ast.stmt], given: object) -> 
                 parts += [handler.body for handler in getattr(one, "handlers", ())]
                 within = {line for part in parts for line in _asides(excerpt, part, given)}
                 is_all = within >= set(range(one.body[0].lineno, end))
-                if not (is_all and isinstance(one, ast.FunctionDef)):  # something calls it
-                    yield from range(one.lineno, end) if is_all else within
+                is_called = isinstance(one, ast.FunctionDef)  # by a line that is shown, so its name stays
+                yield from range(one.lineno, end) if is_all and not is_called else within
             case _ if HARNESS.search(text):
                 yield from range(one.lineno, end)
 

@@ -11,7 +11,7 @@ from places import COVERED
 from playwright.sync_api import Page, expect
 from screens import KEYBOARD, NO_SCRIPT, WAYS, on_each_screen
 
-HARNESS = re.compile(r"lab\.watch|lab\.acting|which_queue")
+HARNESS = re.compile(r"lab\.\w+\(|which_queue")
 
 
 @on_each_screen(*WAYS, always="phone")

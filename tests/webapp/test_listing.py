@@ -103,7 +103,7 @@ def test_what_watches_a_run_and_what_its_parameters_switch_off_stand_aside(lines
     aside = listing.asides(excerpts.named("odd.py", "run"), given)
     shown = [read(line.html).raw.strip() for line in lines("run") if line.number not in aside]
 
-    always = ["def send(job):", 'lab.print("sent")', 'queue.enqueue("a")', "if p.late or queue:", "queue.claim()"]
+    always = ["def send(job):", 'queue.enqueue("a")', "if p.late or queue:", "queue.claim()"]
     assert ["def run(p, lab):", does, *always] == [line for line in shown if line]
 
 

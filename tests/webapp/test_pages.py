@@ -8,7 +8,7 @@ import pytest
 from lessons import contents, excerpts, params
 from lessons.run.recorder import STEP_LIMIT
 from lessons.run.words import detail, in_seconds, sentence
-from webapp import asked, create_app, listing, moment, pages
+from webapp import asked, create_app, moment, pages
 
 LONG = "/retries?receipts=50&provider_up_at_ms=3600000&max_attempts=100"  # cut off at the limit of steps
 IN_THE_MIDDLE = "/retries?max_attempts=3&jitter=equal&step=5&view=present&play=1&pace=400"
@@ -184,9 +184,21 @@ def test_each_step_is_shown_at_its_address(run, page):
 
 def test_a_program_opens_with_what_it_does_and_not_with_how_it_is_watched(section, page):
     lines = page(f"/{section.slug}").one(id="listings").all(class_="line", data_line=True)
-    seen = [line.raw for line in lines if "aside" not in line["class"].split()]
+    seen = [line.raw for line in lines if not {"aside", "current", "calling"} & set(line["class"].split())]
 
-    assert [] == [line for line in seen if listing.HARNESS.search(line) and not re.match(r"\s+lab.print", line)]
+    assert seen
+    assert [] == [line for line in seen if re.search(r"\blab\.\w+\(|\bparams\.|which_queue", line)]
+
+
+@pytest.mark.parametrize("call", ["lab.effect(", "lab.crash("])
+def test_a_line_that_tells_the_lab_what_happens_is_folded_except_in_the_step_that_it_makes(page, call):
+    def seen(step):
+        lines = page(f"/redelivery?open=1&each=1&step={step}").one(id="listings").all(class_="line", data_line=True)
+        return ["acts" in line["class"] for line in lines if call in line.raw and "aside" not in line["class"]]
+
+    steps = [seen(step) for step in range(1, 9)]
+
+    assert [[True]] == [acts for acts in steps if acts]
 
 
 def test_the_title_names_section_and_step(section, page):

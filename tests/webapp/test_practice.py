@@ -267,9 +267,9 @@ def test_the_editor_folds_the_same_lines_as_the_stage(page, section):
     run = excerpts.named(section.program, "run")
     seen = [line for line in run.lines if line.strip() and not folded.search(line)]
 
-    assert [] == [line for line in seen if re.search(r"lab\.watch|with lab\.acting", line)]
+    assert [] == [line for line in seen if re.search(r"\blab\.\w+\(|\bparams\.|which_queue", line)]
     for line, following in pairwise([*seen, ""]):
-        if re.match(r" +(if|for|while|with|def) .*:$", line):
+        if re.match(r" +(if|for|while|with) .*:$", line):
             assert len(following) - len(following.lstrip()) > len(line) - len(line.lstrip()), f"nothing is in {line}"
 
 

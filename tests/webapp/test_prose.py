@@ -68,7 +68,7 @@ def test_quotes_are_the_source_as_it_is(app, chapter, read):
         assert [str(line.number) for line in listing.lines(excerpt)] == [line["data-line"] for line in lines]
         assert [] == figure.all(aria_current=True), "nothing runs in a quote"
         seen = [line.raw for line in lines if "aside" not in line["class"].split()]
-        assert [] == [line for line in seen if re.search(r"lab\.watch|which_queue\.new", line)]
+        assert [] == [line for line in seen if re.search(r"\blab\.\w+\(|which_queue\.new", line)]
 
 
 def test_no_sign_of_the_machinery_is_left(chapter, page):
