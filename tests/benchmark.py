@@ -25,12 +25,12 @@ import subprocess
 import sys
 import time
 import tracemalloc
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from heapq import heappop, heappush
-from itertools import pairwise
+from itertools import pairwise, product
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from types import FunctionType
@@ -39,7 +39,7 @@ from urllib.parse import urlencode
 from urllib.request import Request, urlopen
 
 ROOT = Path(__file__).resolve().parent.parent
-PARTS = ("runs", "pages", "queues", "crowds", "events", "waits", "keys", "votes", "streams")
+PARTS = ("runs", "pages", "queues", "crowds", "events", "waits", "keys", "shifts", "votes", "streams")
 SECTION = "redelivery"  # whose run the streams play
 DIFFERENT = "first_look_ms={}"  # makes it a run that nobody has asked for before, of the same length
 MAX_STREAMS = 2_500  # above it the application paces no more
@@ -861,14 +861,17 @@ PAINTS = """() => {
 }"""
 
 
+def _chromium() -> str | None:
+    names = ("chromium", "google-chrome", "chromium-headless-shell")
+    return os.environ.get("QUEUE_LAB_CHROMIUM") or next(filter(None, map(shutil.which, names)), None)
+
+
 def measure_keys() -> list[dict[str, Any]]:
     """From the press of an arrow key to the step on the screen, in ms, after a look at the step before and as soon as
     that is painted; and how many of as many presses without a wait are lost. Nothing where there is no Chromium."""
     from playwright.sync_api import TimeoutError, sync_playwright
 
-    names = ("chromium", "google-chrome", "chromium-headless-shell")
-    path = os.environ.get("QUEUE_LAB_CHROMIUM") or next(filter(None, map(shutil.which, names)), None)
-    if not path:
+    if not (path := _chromium()):
         return []
     with running(APPLICATION) as server, sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=path, args=["--no-sandbox", "--disable-gpu"])
@@ -952,6 +955,58 @@ def _beside(speaker: Any, address: str) -> list[float]:
         opened.value.wait_for_function("(count) => seen.length >= count", arg=nth)
         times.append(opened.value.evaluate("seen.at(-1)") - speaker.evaluate("pressed"))
     return times
+
+
+# Layout shifts where nothing glides. No test can hold Chromium's score (CLS), for it goes by the time since a press.
+
+WINDOWS = ((1440, 900), (768, 1024), (390, 844))
+# The key, the button that it presses, and the wish for motion. With no such wish it is held, so that nothing glides.
+WITHOUT_GLIDING = {
+    "steps, reduced motion": ("ArrowRight", "#t-next", "reduce"),
+    "stops, reduced motion": ("n", "#stop-next", "reduce"),
+    "steps, key held": ("ArrowRight", "#t-next", "no-preference"),
+}
+SCORE = """() => {
+  window.shifted = { presses: 0, shifts: 0, score: 0 };
+  const count = () => setTimeout(() => shifted.presses++);
+  document.addEventListener("htmx:finally:swap", () => requestAnimationFrame(count));
+  new PerformanceObserver((list) => {
+    for (const { hadRecentInput, value } of list.getEntries()) {
+      shifted.shifts++;
+      shifted.score += hadRecentInput ? 0 : value;
+    }
+  }).observe({ type: "layout-shift" });
+}"""
+
+
+def measure_shifts() -> list[dict[str, Any]]:
+    """For each way through the sections: the presses, the shifts that Chromium has seen, and their score, which leaves
+    out what answers a press within 500 ms. Nothing where there is no Chromium."""
+    from playwright.sync_api import sync_playwright
+
+    from lessons import contents
+
+    if not (path := _chromium()):
+        return []
+    slugs = [one.slug for one in contents.sections() if "/" not in one.slug]
+    sums = {way: Counter[str]() for way in WITHOUT_GLIDING}
+    with running(APPLICATION) as server, sync_playwright() as playwright:
+        browser = playwright.chromium.launch(executable_path=path, args=["--no-sandbox", "--disable-gpu"])
+        for way, (width, height), slug in product(WITHOUT_GLIDING, WINDOWS, slugs):
+            key, button, motion = WITHOUT_GLIDING[way]
+            page = browser.new_page(viewport={"width": width, "height": height}, reduced_motion=motion)
+            page.goto(f"http://127.0.0.1:{server.port}/{slug}?step=1&open=1", wait_until="networkidle")
+            page.evaluate(SCORE)
+            for nth in range(1, PRESSES):
+                if page.get_attribute(button, "aria-disabled") == "true":
+                    break
+                page.keyboard.press(key) if motion == "reduce" else page.keyboard.down(key)
+                page.wait_for_function("(count) => shifted.presses >= count", arg=nth)
+            page.wait_for_timeout(600)  # what comes late would count
+            sums[way].update(page.evaluate("() => shifted"))
+            page.close()
+        browser.close()
+    return [{"way": way, **found} for way, found in sums.items()]
 
 
 def measure_streams(counts: list[int], different: list[int], pace_ms: int, processes: int) -> list[dict[str, Any]]:
@@ -1134,6 +1189,11 @@ def report(found: dict[str, Any]) -> Iterator[str]:
         )
         yield aim("the speaker's key, p95", scaled(found, row["beside p95"]), BESIDE_MS)
         yield aim("a phone that joins a class", row["longest join"], JOIN_MS)
+    if rows := found.get("shifts"):
+        keys = ["presses", "shifts", "score"]
+        cells = [[row["way"], *(f"{row[key]:g}" for key in keys)] for row in rows]
+        yield f"layout shifts in all sections, in {len(WINDOWS)} windows\n" + table(["", *keys], cells)
+        yield f"aim: a score of 0: {'MISSED' if any(row['score'] for row in rows) else 'met'}\n"
     if rows := found.get("streams"):
         yield (
             f"streams of {SECTION} at once, an event every {found['pace ms']} ms, times in ms\n"
@@ -1161,9 +1221,7 @@ def aim(what: str, value: float, most: float, unit: str = "ms") -> str:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(
-        description="Measure runs, pages, queues, crowds, events, waits, votes and streams on this machine."
-    )
+    parser = argparse.ArgumentParser(description="Measure the application on this machine.")
     option = parser.add_argument
     option("parts", nargs="*", metavar="PART", help=f"one of {', '.join(PARTS)}; all if none is named")
     option("--streams", type=counts, default="1,100,1000", metavar="N,N,..", help="at once (%(default)s)")
@@ -1192,6 +1250,7 @@ def main() -> None:
         "waits": measure_waits,
         "votes": measure_votes,
         "keys": measure_keys,
+        "shifts": measure_shifts,
         "streams": lambda: measure_streams(args.streams, args.different, args.pace, args.processes),
     }
     for part in args.parts or PARTS:
