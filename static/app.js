@@ -265,7 +265,8 @@ function way(box, all) {
   const height = box.clientHeight - foot;
   const head = isHeld(above) ? above.getBoundingClientRect().bottom - edge : 0; // it stays above what scrolls
   const leads = centred && box.scrollTop ? 1 : 0; // a first line has lost what leads to it
-  if (top >= head + leads && bottom <= height) return null;
+  const slipped = !centred && box.scrollTop && one.matches("#log li, #effects li"); // each step takes the room below a list away
+  if (top >= head + leads && bottom <= height && !slipped) return null;
   if (centred) {
     if (bottom - top > box.clientHeight - head) bottom = all[0].getBoundingClientRect().bottom - edge; // not all have room
     return () => (box.scrollTop += Math.min(top - head, (top + bottom - head - box.clientHeight) / 2));

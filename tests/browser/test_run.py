@@ -446,6 +446,20 @@ def test_no_row_is_cut_off_where_a_panel_has_more_than_it_can_show(open_page, pa
         expect(page.locator(".of-party .mark").last).to_be_in_viewport(ratio=1)
 
 
+@pytest.mark.parametrize("slug", ["retries", "redelivery", "outbox"])
+def test_nor_by_a_later_step_that_adds_no_row(open_page, slug) -> None:
+    page = open_page(f"/{slug}?step=1&open=1", viewport={"width": 1440, "height": 900}, reduced_motion="reduce")
+    cut = {}
+    while page.get_attribute("#t-next", "aria-disabled") != "true":
+        before = step(page)
+        page.keyboard.press("ArrowRight")
+        past_step(page, before + 1)
+        cut[step(page)] = page.evaluate(CUT_ROWS)
+
+    assert len(cut) > 5
+    assert {} == {number: rows for number, rows in cut.items() if rows}
+
+
 def test_mark_of_the_picture_leads_to_its_step(open_page) -> None:
     page = open_page("/retries?step=last")
     mark = page.locator(".mark.kind-retry").last
