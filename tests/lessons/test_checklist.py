@@ -117,7 +117,7 @@ CHECKLIST = {
         doubling brings them back together     | With equal pauses they also come back together
         jitter: half and full                  | keeps half the pause and picks the other half at random
         chance is a parameter                  | by making the pauses random
-        always 1 in the demos                  | always returns 1, so no pause is shortened
+        always 1 in the demos                  | always returns 1 switches it off
         each job is independent                | It does not wait for the receipt: each job is on its own
         failed at                              | fails at 0 s, 1 s and 3 s
         went out                               | at 7 s
@@ -128,7 +128,7 @@ CHECKLIST = {
         a login code                           | after five minutes
         each type its own                      | each type of job needs its own number of attempts and its own cap
         corrected: an hour of outage           | too soon for an outage of an hour
-        corrected: 66 attempts                 | 66 attempts would be enough
+        corrected: 66 attempts                 | it takes 66 attempts
         corrected: overtaking                  | Once it is due again, it overtakes them in turn
         full jitter                            | picks all of it at random
         full jitter is kindest                 | kindest to the provider
