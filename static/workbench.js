@@ -211,7 +211,8 @@ export function workbench(root, { files, key, job, show, still = "", shelf = () 
     else root.addEventListener("focusin", ({ target }) => target.matches(".code, .code-editor, [data-file]") && warm());
   }
   import("./editor.js").then(({ upgrade }) => {
-    editor = upgrade(area, { onRun: go, onChange: changed, harness: root.dataset.harness && new RegExp(root.dataset.harness) });
+    const { harness, glosses = "{}" } = root.dataset;
+    editor = upgrade(area, { onRun: go, onChange: changed, harness: harness && new RegExp(harness), glosses: JSON.parse(glosses) });
     editor.show(shown, texts[shown]);
   });
   return { start: go };

@@ -34,9 +34,16 @@ LONG_WORD = 24  # goes on below, after a bracket or before a dot, where it has n
 MOST_MARKED = 8_000  # characters: source of somebody's own can be made to take the lexer long
 
 
-# What a program has beside its story: being watched, telling the lab what happens outside, and the choice of a queue.
+# What a program has beside its story: being watched, and the choice of a queue.
 WHO = r"^\s*with lab\.(acting|doing)\("
-HARNESS = re.compile(r"\blab\.\w+\(|\bwhich_queue\b")
+HARNESS = re.compile(rf"\blab\.(watch|watch_clock|connect|world|print|also_print|stand_by)\(|\bwhich_queue\b|{WHO}")
+# Calls of the lab that are part of the story: without them a worker would seem to survive. So their folds have words.
+GLOSSES = {
+    "effect": "this reaches the outside world",
+    "crash": "here the process dies",
+    "refusal": "the call is refused",
+    "unreachable": "the call gets no answer",
+}
 
 COMPARED: dict[type[ast.cmpop], Callable[[Any, Any], bool]] = {
     **{ast.Eq: operator.eq, ast.NotEq: operator.ne, ast.Is: operator.is_, ast.IsNot: operator.is_not},
@@ -55,6 +62,12 @@ class Line:
     def indent(self) -> int:
         """How deep it begins, in steps of four spaces; 6 stands for all that is deeper."""
         return min((len(self.html) - len(self.html.lstrip())) // 4, 6)
+
+    @cached_property
+    def gloss(self) -> str:
+        """What stands in its place, as deep as it does, in all steps but its own; empty if it is shown as it is."""
+        call = re.match(r"( *)(?:self\.)?lab\.(\w+)\(", str(self.html).replace("<wbr>", ""))
+        return f"{call[1]}⋯ {GLOSSES[call[2]]}" if call and call[2] in GLOSSES else ""
 
 
 @cache

@@ -106,6 +106,7 @@ def edit(slug: str) -> str:
         file=name,
         text=files[name],
         harness=_harness(here.section),
+        glosses=listing.GLOSSES,
     )
 
 

@@ -75,6 +75,7 @@ def test_the_editor_opens_at_run_and_unfolds_the_rest_when_asked(open_page, scre
     expect(editor.locator(".cm-line").nth(1)).to_contain_text("def run(")
     expect(editor).not_to_contain_text(HARNESS)
     expect(page.locator("[data-area]")).to_have_value(HARNESS)
+    expect(editor).to_contain_text("⋯ this reaches the outside world")
 
     if screen.way == KEYBOARD:
         editor.press("Control+Alt+]")

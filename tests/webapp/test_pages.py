@@ -1,6 +1,7 @@
 """The pages that people read, as a browser without JavaScript has them."""
 
 import re
+from itertools import pairwise
 from urllib.parse import urlencode
 
 import pytest
@@ -199,6 +200,21 @@ def test_a_line_that_tells_the_lab_what_happens_is_folded_except_in_the_step_tha
     steps = [seen(step) for step in range(1, 9)]
 
     assert [[True]] == [acts for acts in steps if acts]
+
+
+@pytest.mark.parametrize(
+    ("path", "before"),
+    [
+        ("/redelivery?step=2", "send_receipt(job)"),
+        ("/idempotent-consumer?crash=after&step=2", 'if crash == "after":'),
+        ("/dead-letters/poison?step=1", "yield work(p.dies_after_ms)"),
+    ],
+)
+def test_the_fold_of_a_crash_says_so_where_it_stands(page, path, before):
+    lines = page(f"{path}&open=1").one(id="listings").all(class_="line")
+    seen = [line.raw.strip() for line in lines if "aside" not in line["class"].split() and line.raw.strip() != "⋯"]
+
+    assert (before, "⋯ here the process dies") in pairwise(seen)
 
 
 def test_the_title_names_section_and_step(section, page):

@@ -263,11 +263,13 @@ def test_a_run_leads_to_its_program_and_back(page, run):
 
 @pytest.mark.parametrize("section", contents.sections(), ids=lambda section: section.slug)
 def test_the_editor_folds_the_same_lines_as_the_stage(page, section):
-    folded = re.compile(page(f"/{section.slug}/edit").one("div", class_="bench")["data-harness"])
+    bench = page(f"/{section.slug}/edit").one("div", class_="bench")
+    folded = re.compile(bench["data-harness"])
     run = excerpts.named(section.program, "run")
     seen = [line for line in run.lines if line.strip() and not folded.search(line)]
 
-    assert [] == [line for line in seen if re.search(r"\blab\.\w+\(|\bparams\.|which_queue", line)]
+    assert [] == [line for line in seen if re.search(r"\bparams\.|which_queue", line)]
+    assert set(re.findall(r"\blab\.(\w+)\(", "".join(seen))) <= set(json.loads(bench["data-glosses"]))
     for line, following in pairwise([*seen, ""]):
         if re.match(r" +(if|for|while|with) .*:$", line):
             assert len(following) - len(following.lstrip()) > len(line) - len(line.lstrip()), f"nothing is in {line}"

@@ -73,8 +73,9 @@ const broken = StateField.define({
 });
 
 // What a reader need not see first: all that stands above the program's `run`, and the lines in it that match `harness`.
-// A fold begins at the end of the line before, so that a whole line takes up none.
-function foldsOf(doc, harness) {
+// A fold begins at the end of the line before, so that a whole line takes up none. A call that has a gloss keeps its line.
+const glossOf = (text, glosses) => glosses[text.match(/^ *(?:self\.)?lab\.(\w+)\(/)?.[1]];
+function foldsOf(doc, harness, glosses) {
   const found = [];
   let program = 0;
   for (let number = 1; number <= doc.lines; number++) {
@@ -82,6 +83,8 @@ function foldsOf(doc, harness) {
     if (!program && line.text.startsWith("def run(")) {
       program = number;
       if (number > 2) found.push({ from: 0, to: line.from - 1 });
+    } else if (program && glossOf(line.text, glosses)) {
+      found.push({ from: line.from + line.text.search(/\S/), to: line.to });
     } else if (program && harness?.test(line.text)) {
       const last = found.at(-1);
       if (last?.to === line.from - 1) last.to = line.to;
@@ -90,12 +93,12 @@ function foldsOf(doc, harness) {
   }
   return found;
 }
-const folding = codeFolding({
-  preparePlaceholder: ({ doc }, { from, to }) => (from ? 0 : doc.lineAt(to).number),
-  placeholderDOM(view, onclick, above) {
+const folding = (glosses) => codeFolding({
+  preparePlaceholder: ({ doc }, { from, to }) => (from ? { gloss: glossOf(doc.sliceString(from, to), glosses) } : { above: doc.lineAt(to).number }),
+  placeholderDOM(view, onclick, { above, gloss }) {
     const button = document.createElement("button");
-    const textContent = above ? `⋯ ${above} lines above run` : "⋯";
-    const title = above ? "Imports, parameters and what else run uses. Show them" : "The run is set up here. Show the lines";
+    const textContent = above ? `⋯ ${above} lines above run` : gloss ? `⋯ ${gloss}` : "⋯";
+    const title = above ? "Imports, parameters and what else run uses. Show them" : gloss ? "Show the call" : "The run is set up here. Show the lines";
     Object.assign(button, { type: "button", className: "cm-foldPlaceholder", tabIndex: -1, textContent, title, onclick });
     return button;
   },
@@ -130,9 +133,10 @@ const tabs = [
 
 /** A Python editor over a <textarea>, which stays underneath and always has the same text.
  *  It lives in a shadow root: there CodeMirror adopts style sheets, and the page's policy needs no exception.
- *  What is above a program's run, and its lines that match `harness`, are folded at first.
+ *  What is above a program's run, and its lines that match `harness`, are folded at first; so are the calls of `lab`
+ *  that `glosses` has words for.
  *  show(name, text) brings up a file, and remembers what was done to each; mark(line) marks a line, 0 none. */
-export function upgrade(textarea, { onRun, onChange, harness } = {}) {
+export function upgrade(textarea, { onRun, onChange, harness, glosses = {} } = {}) {
   const host = document.createElement("div");
   host.className = "code-editor";
   const root = host.attachShadow({ mode: "open" });
@@ -141,7 +145,7 @@ export function upgrade(textarea, { onRun, onChange, harness } = {}) {
   textarea.hidden = true;
   textarea.after(host);
   const extensions = [
-    lineNumbers(), history(), drawSelection(), indentOnInput(), bracketMatching(), highlightActiveLine(), broken, folding,
+    lineNumbers(), history(), drawSelection(), indentOnInput(), bracketMatching(), highlightActiveLine(), broken, folding(glosses),
     EditorView.lineWrapping, hanging,
     EditorState.tabSize.of(4), indentUnit.of("    "), pythonLanguage, syntaxHighlighting(colours), theme,
     replaces,
@@ -164,7 +168,7 @@ export function upgrade(textarea, { onRun, onChange, harness } = {}) {
   ];
   const fresh = (doc, selection) => {
     const state = EditorState.create({ doc, selection, extensions });
-    const folds = foldsOf(state.doc, harness).filter(({ from, to }) => !selection || selection.head < from || selection.head > to);
+    const folds = foldsOf(state.doc, harness, glosses).filter(({ from, to }) => !selection || selection.head < from || selection.head > to);
     return state.update({ effects: folds.map((range) => foldEffect.of(range)) }).state;
   };
   const first = fresh(textarea.value, typing ? { anchor, head } : undefined);
