@@ -876,8 +876,12 @@ def measure_keys() -> list[dict[str, Any]]:
     with running(APPLICATION) as server, sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=path, args=["--no-sandbox", "--disable-gpu"])
         page = browser.new_page(viewport={"width": 1440, "height": 900})
+        # The yardstick can take twice as long from one minute to the next. Its best time flatters the keys least.
+        yardsticks = [cpu_ms(yardstick).best]
         paints, steps = _walk(page, f"http://127.0.0.1:{server.port}{LONG_WALK}", 0)
+        yardsticks.append(cpu_ms(yardstick).best)
         looked, _ = _walk(page, f"http://127.0.0.1:{server.port}{LONG_WALK}", LOOK_MS)
+        yardsticks.append(cpu_ms(yardstick).best)
 
         page.goto(f"http://127.0.0.1:{server.port}{LONG_WALK}")
         for _ in range(PRESSES):
@@ -892,7 +896,7 @@ def measure_keys() -> list[dict[str, Any]]:
     row = {"presses": PRESSES, "p50": percentile(paints, 50), "p95": percentile(paints, 95), "lost": lost}
     row |= {"looked p50": percentile(looked, 50), "looked p95": percentile(looked, 95)}
     row |= {"beside p50": percentile(beside, 50), "beside p95": percentile(beside, 95)}
-    return [{**row, "longest join": max(joined)}]
+    return [{**row, "longest join": max(joined), "yardstick ms": min(yardsticks)}]
 
 
 def _walk(page: Any, address: str, pause_ms: int) -> tuple[list[float], tuple[str, ...]]:
@@ -1181,13 +1185,14 @@ def report(found: dict[str, Any]) -> Iterator[str]:
     for row in found.get("keys", ()):
         yield f"from a key to the painted step: p50 {number(row['p50'])} ms, p95 {number(row['p95'])} ms"
         yield f"the same after a look at each: p50 {number(row['looked p50'])} ms, p95 {number(row['looked p95'])} ms"
-        yield aim("a key, p95", scaled(found, row["p95"]), KEY_MS)
+        yield f"the best yardstick meanwhile, by which keys are scaled: {number(row['yardstick ms'])} ms"
+        yield aim("a key, p95", scaled(row, row["p95"]), KEY_MS)
         yield aim(f"of {row['presses']} quick presses lost", row["lost"], 1, "press")
         yield (
             "from a key in the speaker's window to the step in the projected one: "
             f"p50 {number(row['beside p50'])} ms, p95 {number(row['beside p95'])} ms"
         )
-        yield aim("the speaker's key, p95", scaled(found, row["beside p95"]), BESIDE_MS)
+        yield aim("the speaker's key, p95", scaled(row, row["beside p95"]), BESIDE_MS)
         yield aim("a phone that joins a class", row["longest join"], JOIN_MS)
     if rows := found.get("shifts"):
         keys = ["presses", "shifts", "score"]
