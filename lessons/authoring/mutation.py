@@ -94,7 +94,7 @@ def try_extra_test(test: str, slug: str) -> tuple[Result, Result]:
 
 def _patch_imports(tests: ModuleType, mutant: Mutant, replacement: ModuleType) -> None:
     """Rebind every name that the tests imported from the real module."""
-    real_module = "lessons." + mutant.file.removesuffix(".py").replace("/", ".")
+    real_module = _module_name(mutant.file)
     namespace = vars(tests)
     for name, value in list(namespace.items()):
         if getattr(value, "__module__", None) == real_module:
@@ -116,9 +116,14 @@ def _run_test(file: str, test: Callable[[], None]) -> Result:
 
 def _load_module(file: str, source: str) -> ModuleType:
     module = ModuleType(file)
+    module.__package__ = _module_name(file).rpartition(".")[0]  # for relative imports
     # optimize=0 keeps the assert statements even under `python -O`.
     exec(compile(source, str(LESSONS / file), "exec", dont_inherit=True, optimize=0), vars(module))
     return module
+
+
+def _module_name(file: str) -> str:
+    return "lessons." + file.removesuffix(".py").replace("/", ".")
 
 
 def _read(file: str) -> str:

@@ -1,5 +1,7 @@
 """The code that the lesson teaches. It uses only the standard library.
 
+Its imports are relative, so you can copy this folder into your project under any name.
+
 A good reading order:
 
     clock, backoff        time and retry delays, passed in so tests can control them

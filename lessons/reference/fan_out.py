@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Protocol
 
-from lessons.reference.job_queue import Payload
+from .job_queue import Payload
 
 
 class Inbox(Protocol):

@@ -16,9 +16,9 @@ import json
 import sqlite3
 from dataclasses import dataclass
 
-from lessons.reference.backoff import Backoff, exponential_backoff
-from lessons.reference.database import transaction
-from lessons.reference.outbox import Publish, QueueUnreachable
+from .backoff import Backoff, exponential_backoff
+from .database import transaction
+from .outbox import Publish, QueueUnreachable
 
 SCHEMA = """
 CREATE TABLE orders (

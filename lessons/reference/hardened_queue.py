@@ -28,8 +28,8 @@ from itertools import count
 from types import MappingProxyType
 from typing import Literal, NamedTuple, Self
 
-from lessons.reference.clock import Clock
-from lessons.reference.job_queue import Payload, QueueOptions, require_integer
+from .clock import Clock
+from .job_queue import Payload, QueueOptions, require_integer
 
 
 @dataclass(frozen=True)

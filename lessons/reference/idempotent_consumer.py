@@ -8,7 +8,7 @@ import sqlite3
 from dataclasses import dataclass
 from typing import Literal
 
-from lessons.reference.database import transaction
+from .database import transaction
 
 SCHEMA = """
 CREATE TABLE loyalty (

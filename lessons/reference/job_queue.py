@@ -19,8 +19,8 @@ from copy import deepcopy
 from dataclasses import dataclass
 from typing import Literal
 
-from lessons.reference.backoff import Backoff
-from lessons.reference.clock import Clock
+from .backoff import Backoff
+from .clock import Clock
 
 Payload = Mapping[str, object]
 """A job's arguments, as plain data that could be stored as JSON."""

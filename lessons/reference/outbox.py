@@ -12,8 +12,8 @@ import json
 import sqlite3
 from collections.abc import Callable
 
-from lessons.reference.database import transaction
-from lessons.reference.job_queue import Payload
+from .database import transaction
+from .job_queue import Payload
 
 # AUTOINCREMENT never reuses the ID of a deleted row. That matters because the queue
 # detects duplicates by ID.

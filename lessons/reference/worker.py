@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Protocol, runtime_checkable
 
-from lessons.reference.clock import Clock, seconds
-from lessons.reference.job_queue import Payload
+from .clock import Clock, seconds
+from .job_queue import Payload
 
 
 class PermanentJobError(Exception):
