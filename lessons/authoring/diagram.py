@@ -133,7 +133,7 @@ class Zone:
 
 @dataclass(frozen=True, eq=False)
 class Layout:
-    """The area of each box and zone. Anything without an area is left out, along with its wires.
+    """The area of each box and zone. The tall layout may leave some out, along with their wires.
 
     Wires are routed automatically. `routes` overrides that by wire ID, with a list of corner points; the label goes on
     the longest segment.
@@ -147,8 +147,20 @@ class Layout:
 
 @dataclass(frozen=True)
 class Diagram:
+    """Raises ValueError if the wide layout has no area for a box, a zone, a wire's end or a key of the tall layout."""
+
     wide: Layout
     tall: Layout
     boxes: Sequence[Box]
     wires: Sequence[Wire] = ()
     zones: Sequence[Zone] = ()
+
+    def __post_init__(self) -> None:
+        ids = {
+            *(box.id for box in self.boxes),
+            *(zone.id for zone in self.zones),
+            *(end for wire in self.wires for end in (wire.source, wire.target)),
+            *self.tall.areas,
+        }
+        if unknown := ids - self.wide.areas.keys():
+            raise ValueError(f"The wide layout has no area for {sorted(unknown)}. It has {sorted(self.wide.areas)}.")

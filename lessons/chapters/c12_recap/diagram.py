@@ -36,7 +36,21 @@ def draw(moment: Moment) -> Diagram:
         _table_wire(moment, WORKER, "processed_messages"),
         _table_wire(moment, WORKER if design.has_queue else "checkout", "loyalty"),
     ]
+    unused = _unused_parts(design)
+    boxes = [box for box in boxes if box.id not in unused]
+    wires = [wire for wire in wires if unused.isdisjoint((wire.source, wire.target))]
     return Diagram(_wide(design), _tall(design), boxes, wires, [DATABASE])
+
+
+def _unused_parts(design: Design) -> set[str]:
+    unused = set()
+    if not design.has_queue:
+        unused |= {"jobs", WORKER}
+    if not design.has_outbox:
+        unused |= {RELAY, "outbox"}
+    if not design.is_idempotent:
+        unused.add("processed_messages")
+    return unused
 
 
 def _wide(design: Design) -> Layout:

@@ -53,20 +53,28 @@ def draw(recording: Recording, moment: Moment) -> Diagram:
         members = {worker: [worker] for worker in workers}
 
     is_outbox = recording.case.adapter == "postgres_relay"
-    boxes += [
-        components.process_box(moment, PRODUCER),
-        _queue_box(recording, moment, "Outbox" if is_outbox else "Queue"),
-        _target_box(recording, moment),
-    ]
-    wires = [Wire(PRODUCER, QUEUE, tone=_tone(moment, [PRODUCER], facts.Observed))]
+    has_queue = recording.outcome.end_state is not None  # the consumers run without one
+    wires = []
+    if has_queue:
+        boxes += [
+            components.process_box(moment, PRODUCER),
+            _queue_box(recording, moment, "Outbox" if is_outbox else "Queue"),
+        ]
+        wires.append(
+            Wire(PRODUCER, QUEUE, tone=_tone(moment, [PRODUCER], facts.Observed))
+        )
+    boxes.append(_target_box(recording, moment))
     for box, actors in members.items():
-        wires += [Wire(box, QUEUE)] if is_outbox else _queue_wires(moment, box, actors)
+        if is_outbox:
+            wires.append(Wire(box, QUEUE))
+        elif has_queue:
+            wires += _queue_wires(moment, box, actors)
         tone = _tone(moment, actors, facts.SideEffect)
         if _tone(moment, actors, facts.CallFailed) == "active":
             tone = "bad"
         wires.append(Wire(box, TARGET, tone=tone))
 
-    if recording.outcome.end_state is None:  # the consumers run without a queue
+    if not has_queue:
         wide = Layout(
             800, 280, {GROUP: (60, 44, 420, 192), TARGET: (560, 90, 180, 100)}
         )
