@@ -4,15 +4,17 @@ import re
 import sqlite3
 from collections.abc import Callable, Iterable, Iterator
 from itertools import islice
-from typing import Any, Literal, Protocol, Self
+from typing import Any, Literal, Protocol, Self, TypedDict
 
 from lessons.simulation import facts
 from lessons.simulation.facts import RowChange
-from lessons.simulation.scheduler import check_alive, has_crashed
+from lessons.simulation.scheduler import check_alive, current_actor, has_crashed
 
 WRITE = re.compile(r"""\s*(INSERT|REPLACE|UPDATE|DELETE)(?:\s+OR\s+\w+)?(?:\s+INTO|\s+FROM)?\s+["`\[]?(\w+)""", re.I)
 DATABASE = "the database"
 """The actor for a rollback that no process asked for."""
+
+VERBS: dict[str, facts.Verb] = {"insert": "insert", "replace": "insert", "update": "update", "delete": "delete"}
 
 RowKey = tuple[str, int]
 """(table, rowid)."""
@@ -21,9 +23,16 @@ RowKey = tuple[str, int]
 class Log(Protocol):
     """The part of the Recorder that the connection uses."""
 
-    def record(
-        self, kind: type[facts.Fact], *values: object, cause: int | None = None, actor: str | None = None
-    ) -> int: ...
+    def record(self, fact: facts.Fact) -> int: ...
+
+
+class StatementFields(TypedDict):
+    """The fields that all the facts about one statement share."""
+
+    cause: int | None
+    database: str
+    sql: str
+    values: tuple[object, ...]
 
 
 class ObservedConnection(sqlite3.Connection):
@@ -37,8 +46,8 @@ class ObservedConnection(sqlite3.Connection):
         """Start recording statements. `name` identifies this database in the facts."""
         self.log, self.name = log, name
         self._columns: dict[str, tuple[str, ...]] = {}  # by table
-        self._statement_writes: dict[RowKey, str] = {}  # The values are "insert", "update" or "delete".
-        self._transaction_writes: dict[RowKey, str] = {}
+        self._statement_writes: dict[RowKey, facts.Verb] = {}
+        self._transaction_writes: dict[RowKey, facts.Verb] = {}
         self._begin_step: int | None = None
         self.create_function("_note_write", 3, self._note_write)
         self._query("PRAGMA recursive_triggers = ON")  # Without this, rows that REPLACE deletes fire no trigger.
@@ -91,45 +100,46 @@ class ObservedConnection(sqlite3.Connection):
         try:
             row_count = execute()
         except sqlite3.Error as error:
-            self._record(facts.StatementFailed, sql, values, str(error))
+            self.log.record(facts.StatementFailed(**self._fields(sql, values), error=str(error)))
             if was_in_transaction and not self.in_transaction:
-                self._record_rollback("ROLLBACK", (), DATABASE)
+                self._record_rollback(self._fields("ROLLBACK"), DATABASE)
             raise
-        self._record_statement(keyword, sql, values, row_count)
+        self._record_statement(keyword, self._fields(sql, values), row_count)
 
     # Recording
 
-    def _record_statement(self, keyword: str, sql: str, values: tuple[object, ...], row_count: int) -> None:
+    def _record_statement(self, keyword: str, statement: StatementFields, row_count: int) -> None:
+        sql = statement["sql"]
         if keyword == "BEGIN":
-            self._begin_step = self._record(facts.TransactionBegun, sql, values)
+            self._begin_step = self.log.record(facts.TransactionBegun(**statement)) or None
             self._transaction_writes.clear()
         elif keyword in ("COMMIT", "END"):
-            self._record(facts.Committed, sql, values, bool(self._transaction_writes))
+            self.log.record(facts.Committed(**statement, wrote=bool(self._transaction_writes)))
             self._begin_step = None
         elif keyword == "ROLLBACK":
-            self._record_rollback(sql, values, DATABASE if has_crashed() else None)
+            self._record_rollback(statement, DATABASE if has_crashed() else current_actor())
         elif keyword == "SELECT":
             source = re.search(r"\bFROM\s+(\w+)", sql, re.I)
-            self._record(facts.RowsRead, sql, values, source[1] if source else None)
+            self.log.record(facts.RowsRead(**statement, table=source[1] if source else None))
         elif write := WRITE.match(sql):
-            self._record_write(write[1].lower().replace("replace", "insert"), write[2], sql, values, row_count)
+            self._record_write(statement, VERBS[write[1].lower()], write[2], row_count)
         elif self._statement_writes:  # For example, WITH ... INSERT, which has no row count.
             (table, _), verb = next(iter(self._statement_writes.items()))
-            self._record_write(verb, table, sql, values, len(self._statement_writes))
+            self._record_write(statement, verb, table, len(self._statement_writes))
         elif self._find_new_tables():
             self._record_schema(sql)
         else:
-            self._record(facts.RowsRead, sql, values, None)
+            self.log.record(facts.RowsRead(**statement, table=None))
 
-    def _record_write(self, verb: str, table: str, sql: str, values: object, row_count: int) -> None:
-        assignments = sql.partition("SET ")[2].partition("WHERE")[0] if verb == "update" else ""
+    def _record_write(self, statement: StatementFields, verb: facts.Verb, table: str, count: int) -> None:
+        assignments = statement["sql"].partition("SET ")[2].partition("WHERE")[0] if verb == "update" else ""
         columns = tuple(re.findall(r"(\w+) = ", assignments))
         rows = self._read_rows(self._statement_writes)
-        self._record(facts.RowsWritten, sql, values, verb, table, columns, row_count, rows)
+        self.log.record(facts.RowsWritten(**statement, verb=verb, table=table, columns=columns, count=count, rows=rows))
         self._transaction_writes |= self._statement_writes
 
-    def _record_rollback(self, sql: str, values: object, actor: str | None) -> None:
-        self._record(facts.RolledBack, sql, values, self._read_rows(self._transaction_writes), actor=actor)
+    def _record_rollback(self, statement: StatementFields, actor: str) -> None:
+        self.log.record(facts.RolledBack(**statement, actor=actor, rows=self._read_rows(self._transaction_writes)))
         self._begin_step = None
 
     def _record_schema(self, sql: str) -> None:
@@ -138,12 +148,11 @@ class ObservedConnection(sqlite3.Connection):
         for table in self._find_new_tables():
             self._track_table(table)
             keys += [(table, rowid) for (rowid,) in self._query(f'SELECT rowid FROM "{table}" ORDER BY rowid')]
-        self._record(facts.TablesCreated, sql, (), tuple(self._columns.items()), self._read_rows(keys))
+        tables = tuple(self._columns.items())
+        self.log.record(facts.TablesCreated(**self._fields(sql), tables=tables, rows=self._read_rows(keys)))
 
-    def _record(
-        self, kind: type[facts.Statement], sql: str, values: object, *details: object, actor: str | None = None
-    ) -> int:
-        return self.log.record(kind, self.name, sql, values, *details, cause=self._begin_step, actor=actor)
+    def _fields(self, sql: str, values: tuple[object, ...] = ()) -> StatementFields:
+        return {"cause": self._begin_step, "database": self.name, "sql": sql, "values": values}
 
     # Tracking rows
 
@@ -154,7 +163,7 @@ class ObservedConnection(sqlite3.Connection):
         self._columns[table] = tuple(column[1] for column in self._query(f'PRAGMA table_info("{table}")'))
 
     def _note_write(self, verb: str, table: str, rowid: int) -> None:
-        self._statement_writes[table, rowid] = verb
+        self._statement_writes[table, rowid] = VERBS[verb]
 
     def _read_rows(self, keys: Iterable[RowKey]) -> tuple[RowChange, ...]:
         """Return the current values of these rows, with None for a row that no longer exists."""

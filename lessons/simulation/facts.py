@@ -4,16 +4,18 @@ A fact records who did what and which earlier step caused it. `state.py` folds f
 turns them into sentences. To add a kind of fact, declare it here and give it a sentence there.
 """
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import ClassVar, Literal, NamedTuple, TypeVar, dataclass_transform
+
+from lessons.simulation.scheduler import current_actor
 
 T = TypeVar("T")
 
 
-@dataclass_transform(frozen_default=True)
+@dataclass_transform(frozen_default=True, kw_only_default=True, field_specifiers=(field,))
 def event(cls: type[T]) -> type[T]:
     """Declare a fact. Only the type checker enforces immutability: frozen dataclasses are much slower to create."""
-    return dataclass(slots=True, unsafe_hash=True)(cls)
+    return dataclass(slots=True, kw_only=True, unsafe_hash=True)(cls)
 
 
 class Job(NamedTuple):
@@ -29,8 +31,8 @@ class Fact:
 
     label: ClassVar[str]
 
-    actor: str
-    cause: int | None
+    actor: str = field(default_factory=current_actor)
+    cause: int | None = None
 
 
 # The run itself
@@ -105,8 +107,8 @@ class Noted(Fact):
     label = "event"
     topic: str
     description: str
-    value: object
-    job: Job | None
+    value: object = None
+    job: Job | None = None
 
 
 @event
@@ -139,10 +141,10 @@ class ClockAdvanced(Fact):
     label = "clock"
     from_ms: int
     to_ms: int
-    activity: str | None
-    polled: bool
-    due: tuple[Job, ...]
-    expired: tuple[Job, ...]
+    activity: str | None = None
+    polled: bool = False
+    due: tuple[Job, ...] = ()
+    expired: tuple[Job, ...] = ()
 
 
 @event
@@ -404,6 +406,7 @@ class SeenDeadLetter(Observed):
 
 # Databases
 
+Verb = Literal["insert", "update", "delete"]
 RowChange = tuple[str, int, tuple[object, ...] | None]
 """(table, rowid, the row's new values or None if it was deleted)."""
 
@@ -415,7 +418,7 @@ class Statement(Fact):
     label = "sql"
     database: str
     sql: str
-    values: tuple[object, ...]
+    values: tuple[object, ...] = ()
 
 
 @event
@@ -446,7 +449,7 @@ class RolledBack(Statement):
 @event
 class RowsWritten(Statement):
     label = "write"
-    verb: Literal["insert", "update", "delete"]
+    verb: Verb
     table: str
     columns: tuple[str, ...]
     count: int

@@ -31,7 +31,7 @@ def process(name: str) -> Iterator[None]:
     recorder = current.get()
     with scheduler.run_as(name):
         if name in recorder.state.crashed:
-            recorder.record(facts.Restarted)
+            recorder.record(facts.Restarted())
         yield
 
 

@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from heapq import heappop, heappush
 from types import FrameType
-from typing import Any, NamedTuple, Protocol
+from typing import Any, Literal, NamedTuple, Protocol, TypedDict
 
 from lessons.simulation import facts, recording
 from lessons.simulation.facts import Job
@@ -27,12 +27,18 @@ class Log(Protocol):
     @property
     def actor(self) -> str: ...
     def now(self) -> int: ...
-    def record(
-        self, kind: type[facts.Fact], *values: object, cause: int | None = None, inside: SourceLine | None = None
-    ) -> int: ...
+    def record(self, fact: facts.Fact, inside: SourceLine | None = None) -> int: ...
     def add_claim(self, job: Job, token: str, step: int) -> None: ...
     def remove_claim(self, job: Job, token: str) -> int | None: ...
     def claim_step(self, job: Job, token: str) -> int | None: ...
+
+
+class AttemptCounts(TypedDict):
+    """A job's attempts, how many of them count as failures, and the limit."""
+
+    attempt: int
+    failures: int
+    max_attempts: int
 
 
 class Deadline(NamedTuple):
@@ -79,20 +85,22 @@ class QueueObserver:
                 raise ValueError(f"id must be a string, got {id!r}")
             result, line = self._call("enqueue", type, payload, id, *args, **kwargs)
         except ValueError as error:
-            self.log.record(facts.EnqueueRejected, self.job(id) if isinstance(id, str) else None, str(error))
+            self.log.record(facts.EnqueueRejected(job=self.job(id) if isinstance(id, str) else None, error=str(error)))
             raise
         id = str(result)
         job, cause = self.job(id), self.cause(id)
         if self.queue.pending == pending:
-            known = "in the queue" if id in self.state.by_id else "dead" if self._dead_counts[id] else "remembered"
-            self.log.record(facts.DuplicateIgnored, job, known, cause=cause, inside=line)
+            self.log.record(facts.DuplicateIgnored(cause=cause, job=job, known=self._how_known(id)), line)
             return result
         run_at_ms = self.queue.jobs[id].run_at_ms
         if self._dead_counts[id] and self._dead_counts[id] > sum(letter.id == id for letter in self.queue.dead):
             self._dead_counts[id] -= 1  # The program removed the dead letter and enqueued it again.
-            self._record_change(facts.Replayed, job, str(type), run_at_ms, True, cause=cause, inside=line)
+            self._record_change(
+                facts.Replayed(cause=cause, job=job, type=str(type), run_at_ms=run_at_ms, manual=True), line
+            )
         else:
-            self._record_change(facts.Enqueued, job, str(type), run_at_ms, run_at_ms > self.log.now(), inside=line)
+            delayed = run_at_ms > self.log.now()
+            self._record_change(facts.Enqueued(job=job, type=str(type), run_at_ms=run_at_ms, delayed=delayed), line)
         return result
 
     def claim(self) -> Any:
@@ -105,13 +113,18 @@ class QueueObserver:
         if claimed is None:
             next_ms, next_job = self._next_ready()
             holder = self.state.by_id[next_job.id].holder if next_job else None
-            self.log.record(facts.PolledEmpty, self.name, next_ms, next_job, holder, inside=line)
+            self.log.record(facts.PolledEmpty(queue=self.name, next_ms=next_ms, next_job=next_job, holder=holder), line)
             return None
         self._id_by_token[claimed.token], self._latest_token[claimed.id] = claimed.id, claimed.token
-        job = self.job(claimed.id)
-        lease = (str(claimed.type), claimed.attempts, claimed.leased_until_ms, claimed.run_at_ms)
-        step = self._record_change(facts.Claimed, job, *lease, cause=self.cause(job.id), inside=line)
-        self.log.add_claim(job, claimed.token, step)
+        fact = facts.Claimed(
+            cause=self.cause(claimed.id),
+            job=self.job(claimed.id),
+            type=str(claimed.type),
+            attempt=claimed.attempts,
+            leased_until_ms=claimed.leased_until_ms,
+            run_at_ms=claimed.run_at_ms,
+        )
+        self.log.add_claim(fact.job, claimed.token, self._record_change(fact, line))
         return claimed
 
     def sweep(self) -> int:
@@ -127,11 +140,11 @@ class QueueObserver:
         result, line = self._call("ack", token)
         cause = self._end_claim(job, token)
         if result == "lost":
-            self.log.record(facts.StaleReportRejected, job, "ack", holder, cause=cause, inside=line)
+            self.log.record(facts.StaleReportRejected(cause=cause, job=job, report="ack", holder=holder), line)
         elif self.queue.pending < pending:
-            self._record_change(facts.Acked, job, holder, cause=cause, inside=line)
+            self._record_change(facts.Acked(cause=cause, job=job, holder=holder), line)
         else:
-            self.log.record(facts.AckedUnknownJob, job, result, cause=cause, inside=line)
+            self.log.record(facts.AckedUnknownJob(cause=cause, job=job, result=result), line)
         return result
 
     def fail(self, token: str, error: str, permanent: bool = False) -> str:
@@ -141,16 +154,30 @@ class QueueObserver:
         result, line = self._call("fail", token, error, permanent)
         cause = self._end_claim(job, token)
         if result == "lost":
-            self.log.record(facts.StaleReportRejected, job, "fail", holder, cause=cause, inside=line)
+            self.log.record(facts.StaleReportRejected(cause=cause, job=job, report="fail", holder=holder), line)
         elif result == "retry":
-            retry = (error, *self._attempt_counts(before), self.queue.jobs[job.id].run_at_ms, holder)
-            self._record_change(facts.RetryScheduled, job, *retry, cause=cause, inside=line)
+            retry = facts.RetryScheduled(
+                cause=cause,
+                job=job,
+                error=error,
+                run_at_ms=self.queue.jobs[job.id].run_at_ms,
+                holder=holder,
+                **self._attempt_counts(before),
+            )
+            self._record_change(retry, line)
         elif before:
-            reason = "permanent" if permanent else "last attempt"
-            details = ("fail", reason, error, *self._attempt_counts(before), holder)
-            self._record_dead_letter(job, *details, cause=cause, inside=line)
+            letter = facts.DeadLettered(
+                cause=cause,
+                job=job,
+                at="fail",
+                reason="permanent" if permanent else "last attempt",
+                error=error,
+                holder=holder,
+                **self._attempt_counts(before),
+            )
+            self._record_dead_letter(letter, line)
         else:
-            self.log.record(facts.FailedUnknownJob, job, error, cause=cause, inside=line)
+            self.log.record(facts.FailedUnknownJob(cause=cause, job=job, error=error), line)
         return result
 
     def renew(self, token: str) -> bool:
@@ -159,10 +186,12 @@ class QueueObserver:
         cause = self.log.claim_step(job, token) or self.cause(job.id)
         if renewed:
             after = self.queue.jobs[job.id]
-            lease = (after.leased_until_ms, after.run_at_ms, holder)
-            self._record_change(facts.LeaseRenewed, job, *lease, cause=cause, inside=line)
+            fact = facts.LeaseRenewed(
+                cause=cause, job=job, leased_until_ms=after.leased_until_ms, run_at_ms=after.run_at_ms, holder=holder
+            )
+            self._record_change(fact, line)
         else:
-            self.log.record(facts.StaleReportRejected, job, "renew", holder, cause=cause, inside=line)
+            self.log.record(facts.StaleReportRejected(cause=cause, job=job, report="renew", holder=holder), line)
         return renewed
 
     def release(self, token: str, delay_ms: int = 0) -> bool:
@@ -172,10 +201,17 @@ class QueueObserver:
         cause = self._end_claim(job, token)
         if released:
             after = self.queue.jobs[job.id]
-            details = (after.attempts, after.attempts == before.attempts, delay_ms, after.run_at_ms)
-            self._record_change(facts.Released, job, *details, cause=cause, inside=line)
+            fact = facts.Released(
+                cause=cause,
+                job=job,
+                attempts=after.attempts,
+                counted=after.attempts == before.attempts,
+                delay_ms=delay_ms,
+                run_at_ms=after.run_at_ms,
+            )
+            self._record_change(fact, line)
         else:
-            self.log.record(facts.StaleReportRejected, job, "release", holder, cause=cause, inside=line)
+            self.log.record(facts.StaleReportRejected(cause=cause, job=job, report="release", holder=holder), line)
         return released
 
     def replay(self, id: str) -> bool:
@@ -185,9 +221,10 @@ class QueueObserver:
         if replayed:
             after = self.queue.jobs[id]
             self._dead_counts[id] -= 1
-            self._record_change(facts.Replayed, job, str(after.type), after.run_at_ms, False, cause=cause, inside=line)
+            fact = facts.Replayed(cause=cause, job=job, type=str(after.type), run_at_ms=after.run_at_ms, manual=False)
+            self._record_change(fact, line)
         else:
-            self.log.record(facts.DeadLetterNotFound, job, "replay", cause=cause, inside=line)
+            self.log.record(facts.DeadLetterNotFound(cause=cause, job=job, action="replay"), line)
         return replayed
 
     def discard(self, id: str) -> bool:
@@ -196,14 +233,15 @@ class QueueObserver:
         job, cause = self.job(id), self.cause(id)
         if discarded:
             self._dead_counts[id] -= 1
-            self._record_change(facts.Discarded, job, cause=cause, inside=line)
+            self._record_change(facts.Discarded(cause=cause, job=job), line)
         else:
-            self.log.record(facts.DeadLetterNotFound, job, "discard", cause=cause, inside=line)
+            self.log.record(facts.DeadLetterNotFound(cause=cause, job=job, action="discard"), line)
         return discarded
 
     def ages(self) -> Any:
         ages, line = self._call("ages")
-        self.log.record(facts.AgesMeasured, self.name, *ages, inside=line)
+        waiting_ms, oldest_ms = ages
+        self.log.record(facts.AgesMeasured(queue=self.name, waiting_ms=waiting_ms, oldest_ms=oldest_ms), line)
         return ages
 
     # Used by the recorder
@@ -218,7 +256,7 @@ class QueueObserver:
 
     def cause(self, id: str) -> int | None:
         """Return the number of the step that put a job in its current state."""
-        return self._causes.get(id)
+        return self._causes.get(id) or None  # The setup has no steps.
 
     def set_cause(self, id: str, step: int) -> None:
         """Make a step the cause of the job's next fact."""
@@ -241,12 +279,12 @@ class QueueObserver:
         """Record jobs and dead letters that have left the queue without a call that explains it."""
         if self.queue.pending < len(self.state.by_id):
             for job in [job for job in self.state.by_id.values() if job.id not in self.queue.jobs]:
-                self.log.record(facts.Vanished, self.job(job.id), job.lane, cause=self.cause(job.id))
+                self.log.record(facts.Vanished(cause=self.cause(job.id), job=self.job(job.id), lane=job.lane))
         letters = vars(self.queue).get("dead")  # Only the basic queue exposes a list that programs can modify.
         if letters is not None and len(letters) < len(self.state.dead):
             for id in (self._dead_counts - Counter(letter.id for letter in letters)).elements():
                 self._dead_counts[id] -= 1
-                self.log.record(facts.Vanished, self.job(id), "dead", cause=self.cause(id))
+                self.log.record(facts.Vanished(cause=self.cause(id), job=self.job(id), lane="dead"))
 
     # Recording
 
@@ -260,31 +298,41 @@ class QueueObserver:
             return self._originals[name](*args, **kwargs), None
         return _call_traced(self._originals[name], *args, **kwargs)
 
-    def _record_change(
-        self, kind: type[facts.Fact], job: Job, *values: object, cause: int | None = None, inside: SourceLine | None
-    ) -> int:
+    def _record_change(self, fact: facts.Fact, line: SourceLine | None) -> int:
         """Record a fact that changes a job's lane or its deadlines, and return the step's number."""
-        step = self._causes[job.id] = self.log.record(kind, job, *values, cause=cause, inside=inside)
-        if job.id in self.state.by_id:
-            self._add_deadlines(self.state.by_id[job.id])
+        step = self.log.record(fact, line)
+        if job := facts.job_of(fact):
+            self._causes[job.id] = step
+            if job.id in self.state.by_id:
+                self._add_deadlines(self.state.by_id[job.id])
         return step
 
-    def _record_dead_letter(self, job: Job, *values: object, cause: int | None, inside: SourceLine | None) -> None:
-        self._record_change(facts.DeadLettered, job, *values, cause=cause, inside=inside)
-        self._dead_counts[job.id] += 1
+    def _record_dead_letter(self, fact: facts.DeadLettered, line: SourceLine | None) -> None:
+        self._record_change(fact, line)
+        self._dead_counts[fact.job.id] += 1
 
-    def _record_swept(self, method: str, count: int, line: SourceLine | None) -> None:
+    def _record_swept(self, method: Literal["claim", "sweep"], count: int, line: SourceLine | None) -> None:
         """Record the newest `count` dead letters, which a sweep found to have no attempts left."""
         for letter in self.queue.dead[-count:] if count else ():
-            details = (method, letter.history.sweep_reason, letter.last_error, *self._attempt_counts(letter), None)
-            self._record_dead_letter(self.job(letter.id), *details, cause=self.cause(letter.id), inside=line)
+            fact = facts.DeadLettered(
+                cause=self.cause(letter.id),
+                job=self.job(letter.id),
+                at=method,
+                reason=letter.history.sweep_reason,
+                error=letter.last_error,
+                holder=None,
+                **self._attempt_counts(letter),
+            )
+            self._record_dead_letter(fact, line)
 
-    def _attempt_counts(self, job: Any) -> tuple[int, int, int]:
-        """Return a job's attempts, how many of them count as failures, and the limit."""
+    def _attempt_counts(self, job: Any) -> AttemptCounts:
         failures = job.attempts
         if hasattr(self.queue, "policy") and not self.queue.policy.shared_attempt_limit:
             failures -= job.history.expired_leases
-        return job.attempts, failures, self.queue.options.max_attempts
+        return {"attempt": job.attempts, "failures": failures, "max_attempts": self.queue.options.max_attempts}
+
+    def _how_known(self, id: str) -> Literal["in the queue", "dead", "remembered"]:
+        return "in the queue" if id in self.state.by_id else "dead" if self._dead_counts[id] else "remembered"
 
     def _resolve_token(self, token: str) -> tuple[Job, str | None]:
         """Return the job that a token belongs to, and the holder of its lease if that is another worker."""

@@ -98,7 +98,7 @@ class Recorder:
         self.state = State()
         self.clock = RecordedClock(self._clock_advanced)
         self.now = self.clock.now
-        self.scheduler = Scheduler(self.clock, self._crashed, lambda: self.record(facts.Restarted))
+        self.scheduler = Scheduler(self.clock, self._crashed, lambda: self.record(facts.Restarted()))
         self._checkpoints: Checkpoints | None = None  # None until the program starts
         self._program: SourceLine | None = None
         self._queues: dict[str, QueueObserver] = {}
@@ -138,12 +138,12 @@ class Recorder:
         if program:
             self._program = find_source_line(program.__code__.co_filename, program.__code__.co_firstlineno)
         self._checkpoints = Checkpoints(self.state)
-        self.record(facts.RunStarted)
+        self.record(facts.RunStarted())
 
     def finish(self) -> None:
         """Record the last step."""
         self.find_vanished_jobs()
-        self.record(facts.RunFinished, actor=scheduler.PROGRAM)
+        self.record(facts.RunFinished(actor=scheduler.PROGRAM))
 
     def recording(self) -> Recording:
         """Return the steps so far. Raises RuntimeError if no program was started."""
@@ -175,17 +175,27 @@ class Recorder:
         job, cause = self._current_job()
         identity = (kind, target, str(key))
         self._effects[identity] += 1
-        self.record(facts.SideEffect, *identity, description, self._effects[identity], job, cause=cause)
+        self.record(
+            facts.SideEffect(
+                cause=cause,
+                kind=kind,
+                target=target,
+                key=str(key),
+                description=description,
+                count=self._effects[identity],
+                job=job,
+            )
+        )
 
     def call_failed(self, service: str, action: str, error: str) -> None:
         """Record a failed call to an outside service."""
         job, cause = self._current_job()
-        self.record(facts.CallFailed, service, action, error, job, cause=cause)
+        self.record(facts.CallFailed(cause=cause, service=service, action=action, error=error, job=job))
 
     def note(self, topic: str, description: str, value: object = None) -> None:
         """Record any other event. See facts.Noted."""
         job, cause = self._current_job()
-        self.record(facts.Noted, topic, description, value, job, cause=cause)
+        self.record(facts.Noted(cause=cause, topic=topic, description=description, value=value, job=job))
 
     def crash(self, how: str = "") -> None:
         """Kill the current process. Raises Crash, which ends the enclosing `process` block."""
@@ -195,29 +205,17 @@ class Recorder:
 
     # Used by the observers
 
-    def record(
-        self,
-        kind: type[Fact],
-        *values: Any,
-        cause: int | None = None,
-        inside: SourceLine | None = None,
-        actor: str | None = None,
-    ) -> int:
-        """Add a fact and return its step number (0 during setup).
-
-        `inside` is the line of reference code that did the work. `actor` defaults to the current process.
-        """
-        if actor is None:
+    def record(self, fact: Fact, inside: SourceLine | None = None) -> int:
+        """Add a fact and return its step number (0 during setup). `inside` is the reference line that did the work."""
+        if fact.actor == self.actor:
             scheduler.check_alive()
-            actor = self.actor
         at_ms, number = self.now(), len(self.steps) + 1
-        fact = kind(actor, cause or None, *values)
         if self._checkpoints is None:
             self.state.apply(fact, at_ms)
             return 0
         if number >= self.step_limit:
             if number == self.step_limit:
-                self.steps.append(Step(number, at_ms, facts.RunTruncated(actor, None, self.step_limit)))
+                self.steps.append(Step(number, at_ms, facts.RunTruncated(actor=fact.actor, limit=self.step_limit)))
             raise StepLimitReached
         calls = self._call_path(sys._getframe(1))
         self.steps.append(Step(number, at_ms, fact, (*calls, inside) if inside else calls))
@@ -235,7 +233,7 @@ class Recorder:
     def claim_step(self, job: Job, token: str) -> int | None:
         """Return the step that the actor's work on a claim follows from: the claim, or its lease expiring."""
         step = self._claims.get(self.actor, {}).get((job, token))
-        return None if step is None else self._expiries.get(step, step)
+        return self._expiries.get(step, step) if step else None
 
     def remove_claim(self, job: Job, token: str) -> int | None:
         """Forget a claim that the actor has settled, and return its `claim_step`."""
@@ -259,7 +257,7 @@ class Recorder:
 
     def _crashed(self, how: str) -> None:
         job, cause = self._current_job()
-        step = self.record(facts.Crashed, how, job, cause=cause)
+        step = self.record(facts.Crashed(cause=cause, how=how, job=job))
         for held, _ in self._claims.pop(self.actor, {}):
             state = self.state.job(held)
             if state and state.holder == self.actor:
@@ -276,11 +274,22 @@ class Recorder:
             expired += [(queue, queue.job(job.id), job) for job in now_expired]
         from_ms = earlier.from_ms if earlier else from_ms
         jobs = tuple(job for _, job, _ in expired)
-        self.record(facts.ClockAdvanced, from_ms, self.now(), activity, bool(earlier), tuple(due), jobs)
+        self.record(
+            facts.ClockAdvanced(
+                from_ms=from_ms, to_ms=self.now(), activity=activity, polled=bool(earlier), due=tuple(due), expired=jobs
+            )
+        )
         for queue, job, lease in expired:
             holder = lease.holder or "a worker"
-            times = (lease.leased_until_ms, lease.run_at_ms)
-            step = self.record(facts.LeaseExpired, job, holder, *times, cause=queue.cause(job.id))
+            step = self.record(
+                facts.LeaseExpired(
+                    cause=queue.cause(job.id),
+                    job=job,
+                    holder=holder,
+                    expired_at_ms=lease.leased_until_ms,
+                    run_at_ms=lease.run_at_ms,
+                )
+            )
             queue.set_cause(job.id, step)
             if claim := self._claims.get(holder, {}).get((job, queue.token(job.id))):
                 self._expiries[claim] = step

@@ -21,7 +21,7 @@ class Service:
         return self.recorder.state.statuses.get(self.name) == "down"
 
     def set_status(self, status: str) -> None:
-        self.recorder.record(facts.ServiceChanged, self.name, status, actor=self.name)
+        self.recorder.record(facts.ServiceChanged(actor=self.name, service=self.name, status=status))
 
     def go_down(self) -> None:
         self.set_status("down")

@@ -94,7 +94,8 @@ def _presses(session: Session, recorder: Recorder) -> Iterator[tuple[str, str, i
                 yield actor, "sweep", None
         elif verb not in _possible_verbs(session, recorder.state, actor):
             # This happens after switching queues, or editing the URL.
-            recorder.record(facts.Noted, "skipped", f"can't {verb} here, so nothing happens", None, None, actor=actor)
+            description = f"can't {verb} here, so nothing happens"
+            recorder.record(facts.Noted(actor=actor, topic="skipped", description=description))
         else:
             yield actor, verb, FIRST_ORDER_ID + recorder.state.by_name["jobs"].enqueued if verb == "enqueue" else None
 

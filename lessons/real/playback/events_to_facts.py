@@ -36,11 +36,8 @@ def replay(recording: Recording, recorder: Recorder) -> None:
         before_ms = recorder.now()
         recorder.clock.jump_to(event.at_ms)
         if event.at_ms - before_ms >= QUIET_MS:
-            recorder.record(
-                facts.ClockAdvanced, before_ms, event.at_ms, None, False, (), ()
-            )
-        kind, values = _fact(event, recorder.state.effects)
-        recorder.record(kind, *values, actor=actor_name(event))
+            recorder.record(facts.ClockAdvanced(from_ms=before_ms, to_ms=event.at_ms))
+        recorder.record(_fact(event, recorder.state.effects))
     recorder.finish()
 
 
@@ -49,39 +46,51 @@ def actor_name(event: Event) -> str:
     return event.actor if " " in event.actor else f"the {event.actor}"
 
 
-def _fact(
-    event: Event, effects: Sequence[tuple[int, facts.SideEffect]]
-) -> tuple[type[facts.Fact], tuple[object, ...]]:
-    """Return the class of an event's fact, and its fields after `actor` and `cause`."""
-    job = Job(QUEUE, event.job) if event.job else None
-    detail = event.detail or ""
+def _fact(event: Event, effects: Sequence[tuple[int, facts.SideEffect]]) -> facts.Fact:
+    actor, detail = actor_name(event), event.detail or ""
+    job = Job(QUEUE, event.job or "")
+    held = job if event.job else None
     match event.kind:
         case "enqueued":
-            return facts.SeenEnqueued, (job, detail)
+            return facts.SeenEnqueued(actor=actor, job=job, detail=detail)
         case "duplicate_ignored":
-            return facts.SeenDuplicate, (job,)
+            return facts.SeenDuplicate(actor=actor, job=job)
         case "received":
-            return facts.SeenFetched, (job,)
+            return facts.SeenFetched(actor=actor, job=job)
         case "started":
-            return facts.SeenStarted, (job, event.attempt)
+            return facts.SeenStarted(actor=actor, job=job, attempt=event.attempt)
         case "side_effect":
             kind, target, description = EFFECTS[detail]
-            count = 1 + sum(effect.job == job for _, effect in effects)
-            description = description.format(job=event.job)
-            return facts.SideEffect, (kind, target, event.job, description, count, job)
+            return facts.SideEffect(
+                actor=actor,
+                kind=kind,
+                target=target,
+                key=job.id,
+                description=description.format(job=job.id),
+                count=1 + sum(effect.job == job for _, effect in effects),
+                job=job,
+            )
         case "failed":
-            action = "send the receipt"
-            return facts.CallFailed, ("the mail provider", action, detail, job)
+            return facts.CallFailed(
+                actor=actor,
+                service="the mail provider",
+                action="send the receipt",
+                error=detail,
+                job=job,
+            )
         case "retry_scheduled":
-            return facts.SeenRetry, (job, detail)
+            return facts.SeenRetry(actor=actor, job=job, detail=detail)
         case "acked":
-            return facts.SeenAck, (job,)
+            return facts.SeenAck(actor=actor, job=job)
         case "ack_rejected":
-            return facts.SeenAckRejected, (job, detail)
+            return facts.SeenAckRejected(actor=actor, job=job, detail=detail)
         case "dead_lettered":
-            return facts.SeenDeadLetter, (job,)
+            return facts.SeenDeadLetter(actor=actor, job=job)
         case "worker_killed" if detail:
-            return facts.SeenChildKilled, (job,)
+            return facts.SeenChildKilled(actor=actor, job=job)
         case "worker_killed":
-            return facts.Crashed, ("when it gets a real kill -9", job)
-    return facts.Noted, (*NOTES[event.kind], None, job)
+            return facts.Crashed(
+                actor=actor, how="when it gets a real kill -9", job=held
+            )
+    topic, description = NOTES[event.kind]
+    return facts.Noted(actor=actor, topic=topic, description=description, job=held)
