@@ -10,7 +10,6 @@ from markupsafe import Markup
 from werkzeug.routing import BaseConverter
 
 from lessons.catalog import contents
-from lessons.simulation import recording
 from webapp.classroom import service
 from webapp.classroom.views import instructor, student
 from webapp.config import find_misspelled_variables, load_config
@@ -19,7 +18,6 @@ from webapp.http import assets, compression, errors, limits, security, sse
 from webapp.http.tracking_params import CleanRequest
 from webapp.http.urls import SCENARIO_NAME_PATTERN, link, mount_at_prefix
 from webapp.logs import configure_json_logging, warn_once
-from webapp.runs import admission
 from webapp.stage import templating
 from webapp.views import (
     chapters,
@@ -79,7 +77,6 @@ def create_app(config: Mapping[str, Any] | None = None) -> Flask:
     app.url_map.converters["scenario"] = SlugConverter
     app.url_map.converters["recording"] = RecordingConverter
     mount_at_prefix(app, app.config["PREFIX"])
-    recording.between_steps = admission.checkpoint
 
     assets.install(app, data_root / "static", {pyodide.STAGE_BUNDLE_ASSET: pyodide.build_stage_bundle()})
     _configure_templates(app)
@@ -87,7 +84,6 @@ def create_app(config: Mapping[str, Any] | None = None) -> Flask:
     limits.install(app)
     errors.install(app)
     security.install(app)
-    admission.install(app)
     sse.install(app)
     database.install(app)
     service.install(app)

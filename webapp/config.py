@@ -60,10 +60,8 @@ SETTINGS = {
     "PLAN": Setting(None),
     # How many reverse proxies are in front of the server. With 0, X-Forwarded-For and X-Forwarded-Proto are ignored.
     "TRUSTED_PROXIES": Setting(0, "QUEUE_LAB_TRUSTED_PROXIES", parse_count),
-    # The CPU seconds that one request may spend on simulations.
-    "REQUEST_CPU_S": Setting(20, "QUEUE_LAB_REQUEST_CPU_S", parse_positive),
-    # The CPU seconds that one IP address may spend on large simulations. The budget refills in five minutes.
-    "CLIENT_CPU_S": Setting(120, "QUEUE_LAB_CLIENT_CPU_S", parse_positive),
+    # The CPU seconds that one simulation may use.
+    "SIMULATION_CPU_S": Setting(10, "QUEUE_LAB_SIMULATION_CPU_S", parse_positive),
     # When one IP address has this many playback streams open, its new ones send their events without pauses.
     "MAX_STREAMS": Setting(2_500, "QUEUE_LAB_MAX_STREAMS", parse_count),
 }

@@ -23,9 +23,9 @@ from gevent.event import Event
 from gevent.pool import Pool
 
 from webapp.classroom.join_links import qr_text
+from webapp.http.limits import yield_to_others
 from webapp.http.rate_limit import network_of
 from webapp.logs import print_error
-from webapp.util.cooperative import MIN_SLEEP_S, cooperative_yield, work_for
 from webapp.util.network import WILDCARD_TO_LOOPBACK, Address, reachable_addresses
 
 SHUTDOWN_GRACE_S = 4
@@ -65,7 +65,7 @@ class RequestReader(io.BufferedReader):
         self._bytes_this_turn += len(data)
         if self._bytes_this_turn >= READ_BYTES_PER_TURN:
             self._bytes_this_turn = 0
-            cooperative_yield()
+            yield_to_others()
         return data
 
 
@@ -153,7 +153,6 @@ class Handler(pywsgi.WSGIHandler):
 
     def handle(self) -> None:
         client = network_of(self.client_address[0])
-        work_for(client)
         try:
             self._connections.add(self, client)
             with suppress(OSError):
@@ -205,7 +204,7 @@ class Handler(pywsgi.WSGIHandler):
         finally:
             Handler.active_requests -= 1
             self._connections.update(self, is_busy=False)
-        gevent.sleep(MIN_SLEEP_S)  # Otherwise a client that pipelines requests could starve other connections.
+        yield_to_others()  # Otherwise a client that pipelines requests could starve other connections.
 
     @property
     def client_ip(self) -> str:

@@ -24,7 +24,7 @@ class TooManyEventsError(Exception):
     """The run reached its event limit. `counts` and `at_ms` say how far it got."""
 
     def __init__(self, counts: Counts, at_ms: int) -> None:
-        super().__init__(f"the event limit was reached after {at_ms} ms")
+        super().__init__(counts, at_ms)  # Unpickling calls the class with these.
         self.counts = counts
         self.at_ms = at_ms
 

@@ -11,7 +11,7 @@ from heapq import heappop, heappush
 from types import FrameType
 from typing import Any, Literal, NamedTuple, Protocol, TypedDict
 
-from lessons.simulation import facts, recording
+from lessons.simulation import facts
 from lessons.simulation.facts import Job
 from lessons.simulation.recording import SourceLine, find_source_line
 from lessons.simulation.scheduler import check_alive
@@ -373,13 +373,11 @@ class QueueObserver:
             if self._is_current(deadline):
                 return deadline.at_ms, self.job(deadline.id)
             heappop(self._ready_times)
-            recording.between_steps()
         return None, None
 
 
 def _pop_until(heap: list[Deadline], now_ms: int) -> Iterator[Deadline]:
     while heap and heap[0].at_ms <= now_ms:
-        recording.between_steps()  # A large run can have thousands of deadlines at once.
         yield heappop(heap)
 
 

@@ -15,7 +15,7 @@ from types import FrameType
 from typing import Any, TypeVar
 
 from lessons.reference.clock import ManualClock
-from lessons.simulation import facts, recording, scheduler
+from lessons.simulation import facts, scheduler
 from lessons.simulation.database_observer import ObservedConnection
 from lessons.simulation.facts import Fact, Job
 from lessons.simulation.queue_observer import QueueObserver
@@ -221,7 +221,6 @@ class Recorder:
         self.steps.append(Step(number, at_ms, fact, (*calls, inside) if inside else calls))
         self.state.apply(fact, at_ms)
         self._checkpoints.offer(number, self.state)
-        recording.between_steps()
         return number
 
     def add_claim(self, job: Job, token: str, step: int) -> None:

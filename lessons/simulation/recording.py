@@ -3,7 +3,7 @@
 import hashlib
 from bisect import bisect_right
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cache, cached_property
 from pathlib import Path
@@ -16,9 +16,6 @@ LESSONS = Path(__file__).resolve().parent.parent
 CHECKPOINT_INTERVAL = 100
 MAX_STOPS = 300
 """Playback visits every step of a run up to this length, and a sample of the steps of a longer run."""
-
-between_steps: Callable[[], object] = lambda: None  # noqa: E731 - replaced by the server
-"""Called after every recorded step, so that a server can yield to other requests during a long run."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,7 +100,6 @@ class Recording:
         digest = hashlib.sha256()
         for step in self.steps:
             digest.update(repr((step.at_ms, step.fact, step.output)).encode())
-            between_steps()
         return digest.hexdigest()[:8]
 
     @cached_property

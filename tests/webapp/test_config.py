@@ -13,7 +13,7 @@ def test_overrides_beat_the_environment_which_beats_defaults(monkeypatch):
 
 
 def test_invalid_environment_variable_is_named(monkeypatch):
-    monkeypatch.setenv("QUEUE_LAB_CLIENT_CPU_S", "0")
+    monkeypatch.setenv("QUEUE_LAB_SIMULATION_CPU_S", "0")
 
-    with pytest.raises(ValueError, match="QUEUE_LAB_CLIENT_CPU_S"):
+    with pytest.raises(ValueError, match="QUEUE_LAB_SIMULATION_CPU_S"):
         load_config()

@@ -16,7 +16,8 @@ from webapp.classroom import flow, locations, service
 from webapp.classroom.poll_results import PRIVATE_VIEWS, View, visible_results
 from webapp.classroom.repository.rooms import Room
 from webapp.db import DatabaseUnavailable
-from webapp.http.sse import HEADERS, disconnect_when_stalled
+from webapp.http.connection import disconnect_when_stalled
+from webapp.http.sse import HEADERS
 from webapp.http.urls import root
 from webapp.util.cache import cached
 

@@ -1,36 +1,52 @@
 """Limits that apply to every request: a fair share of the server's time, and the size of forms."""
 
+import time
 from collections import Counter
+from collections.abc import Hashable
 
 from flask import Flask, current_app, g, request
 from werkzeug.exceptions import RequestEntityTooLarge, TooManyRequests
 
 from webapp.http.rate_limit import client_network
-from webapp.util.cooperative import cooperative_yield, work_for
+from webapp.util.cache import KeyedLock
 
-# These have a lane of their own, so that a class's burst of page requests doesn't delay them.
-FILE_ENDPOINTS = ("static", "health.liveness", "health.readiness")
+CLASS_BLUEPRINTS = ("student", "instructor")
+# A whole class can share an address with a client that floods the server, so each kind of request has its own line.
+LINES = {**dict.fromkeys(CLASS_BLUEPRINTS, "class"), "static": "files", "health": "files", "playground": "playground"}
 MAX_FORM_FIELDS = 100
 SMALL_BODY_BYTES = 16_000
 MAX_UPLOADS_PER_CLIENT = 50  # A larger body is held in memory for as long as its client takes to send it.
+
+_lines = KeyedLock()
 
 
 def install(app: Flask) -> None:
     """Register the limits. Call this before adding any check that can reject a request, since errors cost time too."""
     app.config["MAX_FORM_PARTS"] = MAX_FORM_FIELDS
     app.extensions["uploads"] = Counter()
-    app.before_request(_take_turn)
+    app.before_request(_start_request)
     app.before_request(_start_upload)
     app.before_request(_limit_form_fields)
     app.teardown_request(_finish_upload)
 
 
-def _take_turn() -> None:
+def yield_to_others() -> None:
+    """Let other requests run. They share one thread, and gevent switches between them only when one waits."""
+    time.sleep(0.000_001)  # With sleep(0), gevent may not poll its sockets.
+
+
+def take_turn(line: Hashable) -> None:
+    """Wait for a turn. Each line gets one per round of the event loop, so a flood delays only its own line."""
+    with _lines.hold(line):
+        yield_to_others()
+
+
+def _start_request() -> None:
+    g.arrived_at = time.monotonic()
     client = client_network(request)
-    work_for(client, "file" if request.endpoint in FILE_ENDPOINTS else "page")
     if identify := request.environ.get("queue_lab.identify"):  # Behind a proxy, the server can't tell who this is.
         identify(client)
-    cooperative_yield()
+    take_turn((client, LINES.get(request.blueprint or request.endpoint or "", "pages")))
 
 
 def _start_upload() -> None:

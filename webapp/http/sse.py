@@ -2,7 +2,6 @@
 
 import math
 import random
-import socket
 import threading
 import time
 from bisect import bisect_right
@@ -12,8 +11,9 @@ from collections.abc import Callable, Hashable, Iterator, Sequence
 from flask import Flask, Response, current_app, request
 from werkzeug.exceptions import HTTPException, TooManyRequests
 
+from webapp.http.connection import disconnect_when_stalled
+from webapp.http.limits import take_turn
 from webapp.http.rate_limit import RateLimit, client_network
-from webapp.util.cooperative import cooperative_yield
 
 HEADERS = {"Cache-Control": "no-cache, no-transform", "X-Accel-Buffering": "no"}
 HEARTBEAT_S = 1.0
@@ -22,8 +22,6 @@ FREE_STREAM_BYTES = 1_000_000  # Only what a stream sends beyond this counts aga
 CLIENT_BYTES_PER_MINUTE = 50_000_000
 MAX_PLAYING_RUNS_PER_CLIENT = 300  # An open stream keeps its run in memory, but streams of the same run share it.
 PLAYBACK_FIELDS = ("step", "move", "to", "play", "pace", "layout")
-SEND_TIMEOUT_S = 10.0
-SEND_BUFFER_BYTES = 65_536
 
 _open_streams: dict[str, Counter[Hashable]] = {}  # By client, and then by run.
 _open_streams_lock = threading.Lock()
@@ -38,13 +36,6 @@ def encode(event_id: int, html: str) -> bytes:
     """Return HTML as one server-sent event."""
     data = str(html).strip().replace("\r", "").replace("\n", "\ndata: ")  # Markup's own methods are much slower.
     return f"id: {event_id}\ndata: {data}\n\n".encode()
-
-
-def disconnect_when_stalled() -> None:
-    """Make the current request's connection close if the client stops reading from it."""
-    if connection := request.environ.get("queue_lab.socket") or request.environ.get("gunicorn.socket"):
-        connection.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, SEND_BUFFER_BYTES)
-        connection.settimeout(SEND_TIMEOUT_S)
 
 
 def play(start: int, ids: Sequence[int], pace_ms: int, render_event: Callable[[int], str]) -> Response:
@@ -78,7 +69,10 @@ def _generate_events(
     started_at = time.monotonic()
     sent_bytes = 0
     for count, event_id in enumerate(ids, start=1):
-        yield from _wait_until(started_at + count * pace_ms / 1_000)  # Absolute deadlines don't drift.
+        due_at = started_at + count * pace_ms / 1_000  # Absolute deadlines don't drift.
+        if due_at <= time.monotonic():
+            take_turn((client, "streams"))
+        yield from _wait_until(due_at)
         try:
             with app.app_context():  # The stream outlives its request context.
                 event = encode(event_id, render_event(event_id))
@@ -98,8 +92,6 @@ def _generate_events(
 
 def _wait_until(deadline: float) -> Iterator[bytes]:
     """Sleep until the deadline, and send heartbeats so that proxies keep the connection open."""
-    if deadline <= time.monotonic():
-        cooperative_yield()
     while (remaining_s := deadline - time.monotonic()) > 0:
         time.sleep(min(remaining_s, HEARTBEAT_S))
         if remaining_s > HEARTBEAT_S:

@@ -9,11 +9,11 @@ from typing import Any
 
 from lessons.authoring import params
 from lessons.quiz import MAX_ANSWER_LENGTH, QUESTIONS_PER_ATTEMPT
+from webapp.http.limits import yield_to_others
 from webapp.learners import curriculum
 from webapp.learners.models import TIMESTAMP_FORMAT, Attempt, AttemptQuestion, Progress, SavedPrediction
 from webapp.learners.places import PLACE_PATTERN
 from webapp.learners.repository import MAX_ATTEMPTS
-from webapp.util.cooperative import cooperative_yield
 
 FORMAT = "queue-lab-progress"
 FORMAT_VERSION = 1
@@ -98,7 +98,7 @@ def _parse_predictions(items: list["_Object"]) -> dict[str, SavedPrediction]:
 
 
 def _parse_attempt(item: "_Object") -> Attempt:
-    cooperative_yield()  # A file can hold hundreds of attempts.
+    yield_to_others()  # A file can hold hundreds of attempts.
     questions = tuple(_parse_question(question) for question in item.objects("questions", length=QUESTIONS_PER_ATTEMPT))
     return Attempt(0, item.timestamp("started_at"), questions)
 

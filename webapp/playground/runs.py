@@ -1,25 +1,29 @@
-"""Runs the playground for web requests, within the size limits and the client's CPU budget."""
+"""Runs the playground for web requests, within the server's limits."""
+
+from functools import cache
 
 from lessons.authoring import params
 from lessons.playground.results import Result
 from lessons.playground.settings import Settings
 from lessons.playground.simulation import TooManyEventsError, simulate
 from lessons.simulation.durations import format_duration
-from webapp.runs import admission
+from webapp.playground.presets import CHAPTER_SETTINGS, EXAMPLES
+from webapp.playground.settings_parser import parse_setup
+from webapp.runs import workers
+from webapp.runs.examples import linked_settings
 from webapp.util.cache import cached
 
+MAX_INLINE_JOBS = 200  # A run with more is too slow to finish inline, so it isn't tried.
 MAX_JOBS = 50_000
 MAX_EVENTS = 400_000
 MAX_CACHED_FRAMES = 20_000  # A frame takes a few kilobytes.
 NO_LIMIT = "For a larger run, use “queue-lab run playground” on your own machine"
 
-_progress: dict[Settings, float] = {}
-
 
 def get_result(settings: Settings) -> Result:
     """Return the result of a simulation, from the cache if possible.
 
-    Raises `params.ValidationError` (with advice) if the run is too large, or any error of `admission.metered`.
+    Raises `params.ValidationError` (with advice) if the run is too large, or an HTTP error of `workers.run`.
     """
     if (jobs := settings.expected_jobs()) > MAX_JOBS:
         raise params.ValidationError((_too_many_jobs(settings, jobs),))
@@ -32,23 +36,24 @@ def get_result(settings: Settings) -> Result:
 @cached(MAX_CACHED_FRAMES, size=lambda run: len(run.steps) + len(run.samples) if isinstance(run, Result) else 1)
 def _simulate(settings: Settings) -> Result | params.FieldError:
     """Return a result, or why the run is too large. That is cached too, since it takes the longest to find out."""
-
-    def on_progress(fraction: float) -> None:
-        _progress[settings] = fraction
-        admission.checkpoint()
-
+    is_small = settings.expected_jobs() <= MAX_INLINE_JOBS
     try:
-        with admission.metered():
-            return simulate(settings, MAX_EVENTS, on_progress)
+        return workers.run(simulate, settings, MAX_EVENTS, try_inline=is_small, is_example=is_example(settings))
     except TooManyEventsError as error:
         return _too_many_events(settings, error)
-    finally:
-        _progress.pop(settings, None)
+    except workers.TooLargeError as error:
+        return _too_large("jobs", f"{error}. Use fewer jobs, workers or attempts, or shorten “Stop after” (run_for)")
 
 
-def get_progress(settings: Settings) -> float | None:
-    """Return how far a simulation has got, from 0 to 1, or None if this process isn't running it."""
-    return _progress.get(settings)
+def is_example(settings: Settings) -> bool:
+    """Return whether the lesson itself offers or links to this run."""
+    return settings in _example_settings()
+
+
+@cache
+def _example_settings() -> set[Settings]:
+    queries = (*(example.settings for example in EXAMPLES), *CHAPTER_SETTINGS.values(), *linked_settings("/playground"))
+    return {parse_setup(query).settings for query in queries}
 
 
 def _too_many_jobs(settings: Settings, jobs: int) -> params.FieldError:

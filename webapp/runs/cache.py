@@ -9,13 +9,18 @@ import threading
 import weakref
 from collections import OrderedDict
 from collections.abc import Callable, Hashable
+from dataclasses import replace
+from functools import cache
 from typing import Any
 
-from werkzeug.exceptions import ServiceUnavailable
+from werkzeug.exceptions import BadRequest, ServiceUnavailable
 
+from lessons.authoring.params import parse
 from lessons.authoring.scenario import Scenario
+from lessons.simulation.recorder import STEP_LIMIT
 from lessons.simulation.recording import Recording
-from webapp.runs import admission
+from webapp.runs import worker_main, workers
+from webapp.runs.examples import linked_settings
 from webapp.util.cache import KeyedLock
 
 MAX_TOTAL_STEPS = 500_000  # A step takes up to half a kilobyte.
@@ -44,9 +49,8 @@ class RecordingCache:
                 recording = record()
                 if not self._make_room(_size(recording)) and len(recording.steps) > SMALL_RUN_STEPS:
                     raise ServiceUnavailable(
-                        "The server doesn't have enough memory for another large simulation right now. "
-                        f"Try a smaller one, or try again in {admission.RETRY_AFTER_S} seconds.",
-                        retry_after=admission.RETRY_AFTER_S,
+                        f"The server doesn't have enough memory for another large run right now. {workers.TRY_AGAIN}",
+                        retry_after=workers.RETRY_AFTER_S,
                     )
             with self._guard:
                 self._in_memory[key] = self._recent[key] = recording
@@ -88,11 +92,28 @@ recordings = RecordingCache(MAX_TOTAL_STEPS)
 def get_recording(scenario: Scenario, params: Any) -> Recording:
     """Return `scenario.record(params)`, from the cache if possible.
 
-    A new recording is charged to the current client, so this can raise any error of `admission.metered`.
+    Raises BadRequest if the run is too large, or an HTTP error of `workers.run_in_worker`.
     """
+    return recordings.get((scenario, params), lambda: _record(scenario, params))
 
-    def record() -> Recording:
-        with admission.metered():
-            return scenario.record(params)
 
-    return recordings.get((scenario, params), record)
+def _record(scenario: Scenario, params: Any) -> Recording:
+    """Record a run inline, and start again in a worker if it outgrows the usual step limit."""
+    if scenario.step_limit <= STEP_LIMIT:
+        return scenario.record(params)
+    recording = replace(scenario, step_limit=STEP_LIMIT).record(params)
+    if not recording.truncated:
+        return recording
+    is_example = params in _example_params(scenario)
+    try:
+        return workers.run_in_worker(worker_main.record_scenario, scenario.slug, params, is_example=is_example)
+    except workers.TooLargeError as error:
+        advice = "Use fewer jobs or attempts, or run it on your own machine with `queue-lab run`."
+        raise BadRequest(f"{error}. {advice}") from None
+
+
+@cache
+def _example_params(scenario: Scenario) -> set[Any]:
+    """Return the settings that the lesson offers for a scenario: its defaults, its controls and the links to it."""
+    controls = [{control.setting: value} for control in scenario.controls for value in control.values]
+    return {parse(scenario.Params, query) for query in ({}, *controls, *linked_settings(f"/{scenario.slug}"))}

@@ -13,8 +13,6 @@ from weakref import WeakValueDictionary
 
 import cachetools
 
-from webapp.util.cooperative import cooperative_yield, shared_computation
-
 T = TypeVar("T")
 
 
@@ -30,16 +28,8 @@ class KeyedLock:
         """Hold the lock for `key` during the block, waiting for it if necessary."""
         with self._guard:
             lock = self._locks.setdefault(key, threading.Semaphore())
-        contended = not lock.acquire(blocking=False)
-        if contended:
-            lock.acquire()
-        try:
-            with shared_computation():
-                yield
-        finally:
-            lock.release()
-        if contended:
-            cooperative_yield()  # Hundreds of waiters can wake in a row.
+        with lock:
+            yield
 
 
 class LRUCache(Generic[T]):

@@ -9,9 +9,8 @@ from lessons.catalog import contents, excerpts
 from lessons.catalog.contents import Chapter
 from webapp.http.exceptions import BadRequestError
 from webapp.http.validation import validate_choice, validate_query
-from webapp.runs import admission
 from webapp.runs.query import find_scenario, get_run, parse_view_query, view_at
-from webapp.stage.edited_run import MAX_COMPARED_STEPS, EditorView, summarize
+from webapp.stage.edited_run import EditorView, summarize
 from webapp.stage.templating import render
 from webapp.stage.view_state import ViewState
 
@@ -49,7 +48,6 @@ def files(path: str) -> Response:
 def original(path: str) -> Response:
     """Describe the original run, so that the browser can repeat it with edited code and compare the two."""
     run = parse_view_query(path).run
-    admission.charge_export(min(run.last, MAX_COMPARED_STEPS))
     folder = contents.chapter(run.scenario.chapter_slug).folder
     return jsonify(
         module=f"lessons.{folder.replace('/', '.')}.scenarios",

@@ -16,10 +16,10 @@ from lessons.catalog import contents, excerpts
 from webapp.content.navigation import chapter_context
 from webapp.http import sse
 from webapp.http.exceptions import BadRequestError
+from webapp.http.limits import yield_to_others
 from webapp.http.validation import validate_query
 from webapp.runs.query import parse_pace_ms
 from webapp.stage import highlight
-from webapp.util.cooperative import cooperative_yield
 
 CHAPTER = "testing"
 DIFF_CONTEXT_LINES = 2
@@ -143,7 +143,7 @@ def _run_all_mutants() -> dict[str, list[str]]:
     """Return the tests that catch each mutant, by slug."""
     matrix = {}
     for slug in mutation.mutants():
-        cooperative_yield()
+        yield_to_others()
         matrix[slug] = mutation.failing_tests(slug)
     return matrix
 

@@ -17,7 +17,6 @@ from webapp.playground import export
 from webapp.playground.fields import BASICS, GROUPS
 from webapp.playground.presets import EXAMPLES, PRESETS, switch_preset
 from webapp.playground.rendering import PlaygroundView, render, view_of
-from webapp.playground.runs import get_progress
 from webapp.playground.settings_parser import Setup, default_texts, parse_setup
 from webapp.runs.query import PLAYBACK_FIELDS, parse_playback_options, parse_position
 from webapp.runs.responses import choose_template
@@ -49,12 +48,6 @@ def page() -> Response:
 def apply() -> ResponseReturnValue:
     """Redirect the settings form, which sends every field, to the shortest URL for its run."""
     return redirect(build_url(link("/playground"), _parse_setup("use_preset").query) + "#stage", 303)
-
-
-@bp.get("/progress")
-def progress() -> Response:
-    """Report how far another request has got with this run, from 0 to 1, or null if it isn't being computed."""
-    return jsonify(progress=get_progress(_parse_setup("use_preset").settings))
 
 
 @bp.get("/run.txt")

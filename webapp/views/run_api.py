@@ -3,14 +3,17 @@
 import json
 from collections.abc import Callable, Iterator
 from dataclasses import replace
+from itertools import islice
 
 from flask import Blueprint, Response, copy_current_request_context, jsonify, request
+from werkzeug.exceptions import BadRequest
 
 from lessons.authoring.scenario import Run
 from lessons.catalog import contents
 from webapp.http import sse
+from webapp.http.limits import take_turn
+from webapp.http.rate_limit import client_network
 from webapp.http.validation import validate_choice
-from webapp.runs import admission
 from webapp.runs.query import (
     find_scenario_or_recording,
     parse_comparison_query,
@@ -21,9 +24,10 @@ from webapp.stage import export
 from webapp.stage.svg import LAYOUTS
 from webapp.stage.templating import render
 from webapp.stage.view_state import Playback, ViewState
-from webapp.util.cooperative import cooperative_yield
 
 MAX_HELD_STEPS = 1_000
+MAX_EXPORT_STEPS = 25_000  # About 18 MB of JSON.
+EXPORT_STEPS_PER_TURN = 50
 
 bp = Blueprint("run_api", __name__)
 
@@ -35,8 +39,8 @@ def text(path: str) -> Response:
     run = parse_scenario_query(find_scenario_or_recording(path), extra=("steps",)).run
     with_steps = validate_choice("steps", ("0", "1")) == "1"
     if with_steps:
-        admission.charge_export(run.last)
-    return Response(_cooperatively(export.text_lines(run, with_steps)), mimetype="text/plain")
+        _check_export_size(run)
+    return _send_in_turns(export.text_lines(run, with_steps), "text/plain")
 
 
 @bp.get("/<scenario:path>/run.json")
@@ -45,8 +49,8 @@ def data(path: str) -> Response:
     """Return the whole run, or with `step`, that step with the state and the outcome so far."""
     view = parse_scenario_query(find_scenario_or_recording(path))
     if "step" not in request.args:
-        admission.charge_export(view.last)
-        return Response(_cooperatively(_json_chunks(view.run)), mimetype="application/json")
+        _check_export_size(view.run)
+        return _send_in_turns(_json_chunks(view.run), "application/json")
     step = export.step_data(view.run, *next(view.run.recording.changes(view.step - 1)))
     outcome = {"status": view.outcome.status, "label": view.outcome.label}
     return jsonify({**step, "outcome": outcome, "state": export.state_data(view.moment.state)})
@@ -117,7 +121,21 @@ def _json_chunks(run: Run) -> Iterator[str]:
         yield json.dumps(export.step_data(run, step, changes), ensure_ascii=False, default=str) + ending
 
 
-def _cooperatively(chunks: Iterator[str]) -> Iterator[str]:
-    for chunk in chunks:
-        cooperative_yield()
-        yield chunk
+def _check_export_size(run: Run) -> None:
+    if run.last > MAX_EXPORT_STEPS:
+        raise BadRequest(
+            f"This run has {run.last:,} steps, and at most {MAX_EXPORT_STEPS:,} can be exported. "
+            "Use fewer jobs, or print the steps on your own machine with `queue-lab run --steps`."
+        )
+
+
+def _send_in_turns(chunks: Iterator[str], mimetype: str) -> Response:
+    """Stream an export, and let other requests run while it's being written."""
+    line = (client_network(request), "exports")
+
+    def generate() -> Iterator[str]:
+        while batch := list(islice(chunks, EXPORT_STEPS_PER_TURN)):
+            yield "".join(batch)
+            take_turn(line)
+
+    return Response(generate(), mimetype=mimetype)

@@ -1,9 +1,9 @@
-// Runs the playground's form in place, and shows the progress of a long run. The form works without this script too.
+// Runs the playground's form in place, and shows a progress bar during a long run. The form works without this script too.
 
 import { showStatus } from "../lib/status.js";
 import { afterChange, stage } from "../stage/navigation.js";
 
-const POLL_MS = 400;
+const PROGRESS_DELAY_MS = 400;
 const stacked = matchMedia("(width < 1000px)");
 const form = () => document.getElementById("playground-form");
 
@@ -16,14 +16,14 @@ async function run(url) {
   const { signal } = controller;
   stage().querySelector("[id^='stream-']")?.remove();
   stage().ariaBusy = "true";
-  const poller = setInterval(() => showProgress(url), POLL_MS);
+  const timer = setTimeout(showProgress, PROGRESS_DELAY_MS);
   try {
     const response = await fetch(url, { headers: { Accept: "text/html" }, signal });
     show(new DOMParser().parseFromString(await response.text(), "text/html"), response);
   } catch {
     if (!signal.aborted) showStatus("Can't reach the server. Please try again.");
   } finally {
-    clearInterval(poller);
+    clearTimeout(timer);
     if (!signal.aborted) {
       stage().ariaBusy = null;
       document.getElementById("run-progress").hidden = true;
@@ -31,12 +31,8 @@ async function run(url) {
   }
 }
 
-async function showProgress(url) {
-  const bar = document.getElementById("run-progress");
-  bar.hidden = false;
-  const response = await fetch(bar.dataset.url + url.search).catch(() => null);
-  const { progress } = response?.ok ? await response.json() : {};
-  if (progress) bar.value = progress;
+function showProgress() {
+  document.getElementById("run-progress").hidden = false;
 }
 
 function show(page, response) {

@@ -18,9 +18,9 @@ from gevent import monkey; monkey.patch_all()
 import sys
 from webapp import create_app, server
 from webapp.classroom import broadcast
-from webapp.http import sse
+from webapp.http import connection
 
-sse.SEND_TIMEOUT_S = 0.5
+connection.SEND_TIMEOUT_S = 0.5
 listen = broadcast.Broadcaster.listen
 
 def listen_and_log(*args):

@@ -166,23 +166,12 @@ def test_run_with_too_many_events_is_simulated_only_once(client, monkeypatch):
     assert (first.status_code, client.get(url).json) == (400, first.json)
 
 
-def test_long_run_is_stopped_by_the_request_budget(make_app):
+def test_long_run_is_stopped_at_the_time_limit(make_app):
     app = make_app()
-    app.config["REQUEST_CPU_S"] = 0.02
+    app.config["SIMULATION_CPU_S"] = 0.02
     response = app.test_client().get("/playground/run.txt?jobs=40000")
     assert response.status_code == 400
     assert "computing time" in response.text
-
-
-def test_progress_is_visible_only_while_a_run_is_computed(app, monkeypatch):
-    def poll():
-        return app.test_client().get("/playground/progress?jobs=321").json["progress"]
-
-    reported = []
-    monkeypatch.setattr(runs.admission, "checkpoint", lambda: reported.append(poll()))
-    runs.get_result(parse_setup({"jobs": "321"}).settings)
-    assert 0.5 < reported[-1] <= 1
-    assert poll() is None
 
 
 def test_command_prints_the_same_report_as_the_server(client, capsys):

@@ -1,0 +1,34 @@
+"""The current request's socket. WSGI has no standard way to reach it, but each of our servers provides it."""
+
+import socket
+
+from flask import request
+
+SOCKET_KEYS = ("queue_lab.socket", "gunicorn.socket", "werkzeug.socket")
+SEND_TIMEOUT_S = 10.0
+SEND_BUFFER_BYTES = 65_536
+
+
+def has_client_left() -> bool:
+    """Return whether the client has closed the connection. This neither waits nor consumes any data."""
+    if not (connection := _find_socket()):
+        return False
+    timeout_s = connection.gettimeout()
+    try:
+        connection.settimeout(0)
+        return not connection.recv(1, socket.MSG_PEEK)
+    except OSError as error:
+        return not isinstance(error, BlockingIOError)
+    finally:
+        connection.settimeout(timeout_s)
+
+
+def disconnect_when_stalled() -> None:
+    """Make the connection close if the client stops reading from it."""
+    if connection := _find_socket():
+        connection.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, SEND_BUFFER_BYTES)
+        connection.settimeout(SEND_TIMEOUT_S)
+
+
+def _find_socket() -> socket.socket | None:
+    return next((request.environ[key] for key in SOCKET_KEYS if key in request.environ), None)

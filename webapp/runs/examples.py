@@ -1,0 +1,25 @@
+"""Finds the runs that the lesson itself links to. These get a reserved worker, so no visitor can delay them."""
+
+import re
+from functools import cache
+from urllib.parse import parse_qsl
+
+from lessons.simulation.recording import LESSONS
+
+URL = re.compile(r"(/[\w/-]+)\?([^\s)#]+)")
+VIEW_FIELDS = ("step", "to", "view", "play", "pace", "tab")
+
+
+def linked_settings(path: str) -> list[dict[str, str]]:
+    """Return the settings in each link to a path, such as "/playground", from the lesson's text and plans."""
+    return [
+        {name: text for name, text in parse_qsl(query) if name not in VIEW_FIELDS}
+        for linked_path, query in _find_links()
+        if linked_path == path
+    ]
+
+
+@cache
+def _find_links() -> list[tuple[str, str]]:
+    files = (*LESSONS.rglob("*.md"), *LESSONS.glob("plans/*.txt"))
+    return [link for file in files for link in URL.findall(file.read_text(encoding="utf-8"))]

@@ -1,0 +1,185 @@
+"""Runs large simulations in worker processes, where they can't delay other requests or exhaust the server's memory.
+
+Each run gets a new process, which is killed if its client leaves. This uses `subprocess`, because the pools that are
+built on `multiprocessing` write to blocking pipes, and a full one freezes a gevent server.
+
+Call these functions from inside a cache. A class that opens one URL then needs one worker.
+"""
+
+import io
+import os
+import pickle
+import sys
+import threading
+import time
+from collections import Counter
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from subprocess import PIPE, Popen
+from typing import Any, TypeVar
+from weakref import WeakValueDictionary
+
+from flask import current_app, g, has_request_context, request
+from werkzeug.exceptions import RequestTimeout, ServiceUnavailable, TooManyRequests
+
+from webapp.http import limits
+from webapp.http.connection import has_client_left
+from webapp.http.rate_limit import client_network
+from webapp.runs import worker_main
+
+INLINE_CPU_S = 0.02
+SHARED_WORKERS = 2  # One more is reserved for classes and the lesson's own examples.
+MAX_WAITING = 200
+MAX_WAITING_PER_CLIENT = 50  # A class can share one address.
+MAX_REQUEST_S = 45  # For waiting and running together. docs/deploy/nginx.conf must allow longer.
+POLL_S = 0.25
+RETRY_AFTER_S = 30
+TRY_AGAIN = f"Try a smaller simulation, or try again in {RETRY_AFTER_S} seconds."
+
+T = TypeVar("T")
+
+_shared_workers = threading.Semaphore(SHARED_WORKERS)
+_reserved_worker = threading.Semaphore()
+_client_turns = WeakValueDictionary[str, threading.Semaphore]()
+_waiting = Counter[str]()
+_guard = threading.Lock()  # The development server uses threads.
+
+
+class TooLargeError(Exception):
+    """A run exceeded a worker's limit on CPU time or memory. The message says which, without a final period."""
+
+
+class _TooSlowForInline(BaseException):
+    """Unwinds a simulation. It isn't an Exception, because simulated workers catch those."""
+
+
+def run(
+    function: Callable[..., T],
+    *args: Any,
+    try_inline: bool = True,
+    is_example: bool = False,
+    cpu_limit_s: float | None = None,
+) -> T:
+    """Return the result of a deterministic function: inline if it's quick, and otherwise from a worker process.
+
+    The inline call is `function(*args, checkpoint)`, and it must call `checkpoint` (with any arguments) every few
+    milliseconds. Once it has used INLINE_CPU_S, it's abandoned for `run_in_worker`, which describes the rest.
+    """
+    deadline = time.thread_time() + INLINE_CPU_S
+
+    def checkpoint(*_: object) -> None:
+        if time.thread_time() > deadline:
+            raise _TooSlowForInline
+
+    if try_inline and has_request_context():
+        with suppress(_TooSlowForInline):
+            return function(*args, checkpoint)
+    return run_in_worker(function, *args, is_example=is_example, cpu_limit_s=cpu_limit_s)
+
+
+def run_in_worker(
+    function: Callable[..., T], *args: Any, is_example: bool = False, cpu_limit_s: float | None = None
+) -> T:
+    """Return `function(*args)` from a worker process, or raise what it raised. All of these must be picklable.
+
+    A run that `is_example` (one of the lesson's own) or that a class is showing never waits for a visitor's run.
+    `cpu_limit_s` defaults to the SIMULATION_CPU_S setting. Outside a request, this is a plain call with no limits.
+
+    Raises TooLargeError if the run exceeds a limit, TooManyRequests or ServiceUnavailable if the server is busy, and
+    RequestTimeout if the client has left.
+    """
+    if not has_request_context():
+        return function(*args)
+    cpu_limit_s = cpu_limit_s or current_app.config["SIMULATION_CPU_S"]
+    call = pickle.dumps((function, args, cpu_limit_s))
+    if is_example or request.blueprint in limits.CLASS_BLUEPRINTS:
+        with _reserved_worker:  # Others are likely to need this run too, so it continues if its client leaves.
+            status, output = _run_process(call, check=lambda: None)
+    else:
+        with _shared_worker():
+            status, output = _run_process(call, check=_check_request)
+
+    if status == worker_main.OUT_OF_TIME:
+        raise TooLargeError(f"This run needs more than {cpu_limit_s:g} s of computing time")
+    if status == worker_main.OUT_OF_MEMORY:
+        raise TooLargeError("This run needs more memory than the server allows")
+    if status != 0:
+        raise ServiceUnavailable(f"The simulation was interrupted. {TRY_AGAIN}", retry_after=RETRY_AFTER_S)
+    result, error = pickle.load(_YieldingReader(output))
+    if error:
+        raise error
+    return result
+
+
+@contextmanager
+def _shared_worker() -> Iterator[None]:
+    """Wait for a free worker. Each client gets one at a time, so clients take turns."""
+    client = client_network(request)
+    with _guard:
+        if _waiting[client] >= MAX_WAITING_PER_CLIENT:
+            message = f"Too many large simulations from your network are already waiting. {TRY_AGAIN}"
+            raise TooManyRequests(message, retry_after=RETRY_AFTER_S)
+        if _waiting.total() >= MAX_WAITING:
+            raise _busy()
+        _waiting[client] += 1
+        turn = _client_turns.setdefault(client, threading.Semaphore())
+    try:
+        with _hold(turn), _hold(_shared_workers):
+            _check_request()
+            yield
+    finally:
+        with _guard:
+            _waiting[client] -= 1
+            if not _waiting[client]:
+                del _waiting[client]
+
+
+@contextmanager
+def _hold(semaphore: threading.Semaphore) -> Iterator[None]:
+    while not semaphore.acquire(timeout=POLL_S):
+        _check_request()
+    try:
+        yield
+    finally:
+        semaphore.release()
+
+
+def _check_request() -> None:
+    if has_client_left():
+        raise RequestTimeout("The client closed the connection before the simulation finished.")
+    if time.monotonic() - g.setdefault("arrived_at", time.monotonic()) > MAX_REQUEST_S:
+        raise _busy()
+
+
+def _busy() -> ServiceUnavailable:
+    return ServiceUnavailable(f"The server is busy with large simulations. {TRY_AGAIN}", retry_after=RETRY_AFTER_S)
+
+
+def _run_process(call: bytes, check: Callable[[], None]) -> tuple[int, bytes]:
+    """Return a new worker's exit status and output. `check` is called regularly, and may raise to kill the worker."""
+    command = [sys.executable, "-P", "-m", worker_main.__name__]
+    env = os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}  # The worker must import the same code.
+    output = io.BytesIO()
+    with Popen(command, stdin=PIPE, stdout=PIPE, env=env) as worker:
+        stdin, stdout = worker.stdin, worker.stdout
+        assert stdin and stdout
+        reader = threading.Thread(target=lambda: output.write(stdout.read()), daemon=True)
+        reader.start()
+        try:
+            stdin.write(call)
+            stdin.flush()  # It stays open, because the worker exits when it closes.
+            while reader.is_alive():
+                check()
+                reader.join(POLL_S)
+            return worker.wait(), output.getvalue()
+        finally:
+            worker.kill()
+            reader.join()
+
+
+class _YieldingReader(io.BytesIO):
+    """Lets other requests run between the 64 KB frames of a pickle. A large one takes half a second to load."""
+
+    def read(self, size: int | None = -1, /) -> bytes:
+        limits.yield_to_others()
+        return super().read(size)
