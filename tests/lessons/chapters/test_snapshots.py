@@ -24,10 +24,6 @@ class TextFile(SingleFileSnapshotExtension):
     file_extension = "txt"
     _write_mode = WriteMode.TEXT
 
-    @classmethod
-    def get_snapshot_name(cls, *, test_location, index=0):
-        return test_location.snapshot_name.partition("[")[2].removesuffix("]")
-
 
 def describe_run(run: Run, with_diagrams: bool) -> Iterator[str]:
     query = urlencode(params.to_query(run.params))
