@@ -250,7 +250,7 @@ def _run(args: argparse.Namespace) -> int:
         names = ", ".join(scenario.slug for scenario in contents.scenarios())
         raise CommandError(f'unknown simulation "{args.name}". Choose from: {names}, playground') from None
     try:
-        values: object = params.parse(scenario.Params, _parse_assignments(args.params))
+        values: object = scenario.parse(_parse_assignments(args.params))
     except params.ValidationError as error:
         raise CommandError("\n".join(problem.message for problem in error.problems)) from None
     sys.stdout.writelines(text_lines(Run(scenario, values, scenario.record(values)), args.steps))

@@ -65,6 +65,5 @@ def expect_one_receipt(moment: Moment, customer: str = "Ada", order_id: int = 10
         summary = f"{customer} paid for order {order_id}, but the receipt was never sent."
         kinds = (facts.Acked, facts.Crashed, facts.CallFailed, facts.DeadLettered)
         return expect_count(moment, "receipt", 0, 1, summary, map(moment.latest, kinds))
-    count = "exactly once" if len(sent) == 1 else times(len(sent))
-    summary = f"{customer} got the receipt for order {order_id} {count}."
+    summary = f"{customer} got the receipt for order {order_id} {times(len(sent))}."
     return expect_count(moment, "receipt", len(sent), 1, summary, sent)

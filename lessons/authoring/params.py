@@ -1,6 +1,6 @@
 """Declare a scenario's settings once, and derive the form, URL parsing and the command-line help from them.
 
-Settings are a frozen dataclass whose fields are created by `whole`, `duration`, `choice`, `flag` and `text`.
+Settings are a frozen dataclass whose fields are created by `integer`, `duration`, `choice` and so on.
 For rules that involve several fields, give the class a method `conflicts() -> dict[str, str]`. It maps the name of each
 invalid field to what that field must be, as in {"jobs": "at most 2,000 on the basic queue"}.
 """
@@ -12,9 +12,12 @@ from dataclasses import dataclass
 from typing import Any, TypeVar
 
 from lessons.simulation.durations import duration_to_text, format_duration, parse_duration
+from lessons.simulation.narration import capitalize
 
 MAX_ECHOED_CHARS = 60
 """The most characters of the user's input that an error message repeats."""
+
+NO_CRASH = "none"
 
 DURATION_EXAMPLES = ("1 h 30 min", "90 s", "5 s", "500 ms")
 
@@ -141,6 +144,21 @@ class Text(FieldType):
         return text
 
 
+@dataclass(frozen=True)
+class CrashPoint(FieldType):
+    """The fault point at which `process` crashes. Only a run knows its points, so `Scenario.parse` checks the name."""
+
+    process: str = ""
+    aliases: tuple[tuple[str, str], ...] = ()
+
+    @property
+    def allowed(self) -> str:
+        return f"{NO_CRASH}, or a fault point of {self.process}"
+
+    def parse(self, text: str) -> str:
+        return dict(self.aliases).get(text, text)
+
+
 def integer(default: int, *, label: str, low: int, high: int, unit: str = "", help: str = "") -> Any:
     """Declare an integer from `low` to `high`, inclusive."""
     return dataclasses.field(default=default, metadata={"kind": Integer(label, help, unit, low, high)})
@@ -167,6 +185,12 @@ def flag(default: bool, *, label: str, help: str = "") -> Any:
 def text(default: str, *, label: str, max_length: int, help: str = "") -> Any:
     """Declare one line of text."""
     return dataclasses.field(default=default, metadata={"kind": Text(label, help, "", max_length)})
+
+
+def crash_point(default: str, *, process: str, aliases: Mapping[str, str] | None = None) -> Any:
+    """Declare the setting `crash`: where a process crashes, or "none". `aliases` maps other names to points."""
+    kind = CrashPoint(f"{capitalize(process)} crashes", "", "", process, tuple((aliases or {}).items()))
+    return dataclasses.field(default=default, metadata={"kind": kind})
 
 
 @dataclass(frozen=True)

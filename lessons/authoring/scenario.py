@@ -2,16 +2,18 @@
 
 import re
 from bisect import bisect_left, bisect_right
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
-from functools import cached_property
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cached_property, lru_cache
 from typing import Any
 
 from lessons.authoring.diagram import Action, Diagram
 from lessons.authoring.goals import Goal
 from lessons.authoring.moment import Moment
 from lessons.authoring.outcome import Outcome
+from lessons.authoring.params import NO_CRASH, CrashPoint, ValidationError, fields, invalid_value, parse
 from lessons.simulation import facts, narration
+from lessons.simulation.faults import Fault, Point
 from lessons.simulation.recorder import STEP_LIMIT, Recorder, record
 from lessons.simulation.recording import Recording, Step
 
@@ -78,13 +80,50 @@ class Scenario:
     def chapter_slug(self) -> str:
         return self.slug.partition("/")[0]
 
+    @cached_property
+    def crashing_process(self) -> str | None:
+        """The process that the `crash` setting applies to, if the scenario declares one with `params.crash_point`."""
+        kinds = (field.kind for field in fields(self.Params))
+        return next((kind.process for kind in kinds if isinstance(kind, CrashPoint)), None)
+
+    def crash_points(self, params: Any) -> tuple[Point, ...]:
+        """Return the points that `crash` can name with these settings, found by running them without a crash."""
+        return _find_crash_points(self, replace(params, crash=NO_CRASH)) if self.crashing_process else ()
+
+    def parse(self, given: Mapping[str, str], reserved: Collection[str] = (), prefix: str = "") -> Any:
+        """Parse settings as `params.parse` does, and also raise ValidationError for an unknown crash point."""
+        return self._resolve_crash(parse(self.Params, given, reserved, prefix), prefix)
+
+    def perform(self, params: Any, recorder: Recorder) -> None:
+        """Plan the crash that the settings ask for, and run the program."""
+        if self.crashing_process and params.crash != NO_CRASH:
+            recorder.faults.planned.append(Fault("crash", self.crashing_process, params.crash))
+        self.run(params, recorder)
+
     def record(self, params: Any) -> Recording:
-        return record(self.run, params, self.step_limit)
+        return record(self.perform, params, self.step_limit)
 
     def play(self, **settings: Any) -> "Run":
         """Record a run with these settings (attribute names and values). The result isn't cached."""
-        params = self.Params(**settings)
+        params = self._resolve_crash(self.Params(**settings))
         return Run(self, params, self.record(params))
+
+    def _resolve_crash(self, params: Any, prefix: str = "") -> Any:
+        """Return the settings with the crash point under its main name."""
+        if not self.crashing_process or params.crash == NO_CRASH:
+            return params
+        points = self.crash_points(params)
+        for point in points:
+            if params.crash in (point.name, point.alias):
+                return replace(params, crash=point.name)
+        allowed = f"one of {', '.join([NO_CRASH, *(point.name for point in points)])}"
+        label = f"{narration.capitalize(self.crashing_process)} crashes"
+        raise ValidationError((invalid_value(f"{prefix}crash", params.crash, allowed, label),))
+
+
+@lru_cache(256)
+def _find_crash_points(scenario: Scenario, params: Any) -> tuple[Point, ...]:
+    return tuple(point for point in scenario.record(params).points if point.process == scenario.crashing_process)
 
 
 @dataclass(frozen=True)

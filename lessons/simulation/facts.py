@@ -113,11 +113,15 @@ class Noted(Fact):
 
 @event
 class Crashed(Fact):
-    """The actor's process died while holding `job`. `how` completes the phrase "crashes ..." and may be empty."""
+    """The actor's process died while holding `job`. `how` completes the phrase "crashes ..." and may be empty.
+
+    `point` names the fault point, if the crash was injected at one.
+    """
 
     label = "crash"
     how: str
     job: Job | None
+    point: str | None = None
 
 
 @event

@@ -55,6 +55,8 @@ def details(fact: facts.Fact) -> str:
             return f"attempts={fact.attempt}, max_attempts={fact.max_attempts}"
         case facts.ClockAdvanced():
             return f"now={fact.to_ms}"
+        case facts.Crashed(point=str(point)) if point.startswith("before-"):
+            return "never runs"
         case facts.CallFailed():
             return f"raises {fact.error!r}"
     return ""

@@ -1,10 +1,10 @@
 """Helper functions that lesson programs use besides the reference implementation.
 
-Most programs are straight-line scripts:
+Most programs are a short driver that runs each process as a whole function. Faults are injected from outside:
 
-    with process("worker A"):
-        job = queue.claim()
-        crash()
+    with process("checkout"):
+        queue.enqueue("send-receipt", ORDER)
+    run("worker A", work_once, queue, mailer)
 
 Programs that need concurrent workers write them as generators, which `yield work(ms)` or `yield sleep(ms)`:
 
@@ -13,15 +13,18 @@ Programs that need concurrent workers write them as generators, which `yield wor
     run_processes()
 """
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from typing import Any
 
 from lessons.simulation import facts, scheduler
+from lessons.simulation.faults import Exit
 from lessons.simulation.recorder import current
 from lessons.simulation.scheduler import Actor, sleep, wait, work
 
 __all__ = [
-    "crash", "interrupt", "is_running", "kill", "print", "process", "run_processes", "sleep", "start", "wait", "work",
+    "crash", "interrupt", "is_running", "kill", "print", "process", "run", "run_processes", "sleep", "start", "wait",
+    "work",
 ]  # fmt: skip
 
 
@@ -33,6 +36,13 @@ def process(name: str) -> Iterator[None]:
         if name in recorder.state.crashed:
             recorder.record(facts.Restarted())
         yield
+
+
+def run(name: str, function: Callable[..., Any], *args: Any) -> Exit:
+    """Call `function(*args)` as the named process, with any faults that the run plans for it. See faults.py."""
+    with process(name):
+        result = current.get().faults.run(name, function, *args)
+    return result
 
 
 def crash(how: str = "") -> None:

@@ -18,6 +18,7 @@ from lessons.reference.clock import ManualClock
 from lessons.simulation import facts, scheduler
 from lessons.simulation.database_observer import ObservedConnection
 from lessons.simulation.facts import Fact, Job
+from lessons.simulation.faults import Fault, FaultInjector, Point
 from lessons.simulation.queue_observer import QueueObserver
 from lessons.simulation.recording import Checkpoints, Recording, SourceLine, Step, find_source_line
 from lessons.simulation.scheduler import Crash, Scheduler
@@ -99,6 +100,7 @@ class Recorder:
         self.clock = RecordedClock(self._clock_advanced)
         self.now = self.clock.now
         self.scheduler = Scheduler(self.clock, self._crashed, lambda: self.record(facts.Restarted()))
+        self.faults = FaultInjector(self.record_fault)
         self._checkpoints: Checkpoints | None = None  # None until the program starts
         self._program: SourceLine | None = None
         self._queues: dict[str, QueueObserver] = {}
@@ -149,7 +151,7 @@ class Recorder:
         """Return the steps so far. Raises RuntimeError if no program was started."""
         if self._checkpoints is None:
             raise RuntimeError("the scenario never called Recorder.play()")
-        return Recording(tuple(self.steps), self._checkpoints, self._program)
+        return Recording(tuple(self.steps), self._checkpoints, self._program, tuple(self.faults.points))
 
     def close(self) -> None:
         """Close the databases and detach from the queues."""
@@ -203,6 +205,22 @@ class Recorder:
         scheduler.mark_crashed()
         raise Crash(how)
 
+    def record_fault(self, fault: Fault, point: Point) -> None:
+        """Record a fault as the injector causes it."""
+        call = point.call
+        if fault.kind == "crash":
+            job, _ = self._current_job()
+            how = (
+                f"before it can ack {job.id}" if job and call.name == "ack" and not point.is_end else point.description
+            )
+            self._crashed(how, point.name)
+        elif fault.kind == "error":
+            self.call_failed(call.target, call.action, f"{call.target} is unreachable")
+        elif fault.kind == "timeout":
+            self.note("timeout", f"gets a timeout from {call.target}, although the call went through")
+        else:
+            self.note(fault.kind, f"{'freezes' if fault.kind == 'stall' else 'is delayed'} {point.description}")
+
     # Used by the observers
 
     def record(self, fact: Fact, inside: SourceLine | None = None) -> int:
@@ -254,9 +272,9 @@ class Recorder:
         job, token = (held or list(claims))[0]
         return job, self.claim_step(job, token)
 
-    def _crashed(self, how: str) -> None:
+    def _crashed(self, how: str, point: str | None = None) -> None:
         job, cause = self._current_job()
-        step = self.record(facts.Crashed(cause=cause, how=how, job=job))
+        step = self.record(facts.Crashed(cause=cause, how=how, job=job, point=point))
         for held, _ in self._claims.pop(self.actor, {}):
             state = self.state.job(held)
             if state and state.holder == self.actor:

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from lessons.simulation.facts import ClockAdvanced, Fact, RunTruncated, job_of
+from lessons.simulation.faults import Point
 from lessons.simulation.state import Changes, QueueState, State
 
 LESSONS = Path(__file__).resolve().parent.parent
@@ -83,6 +84,8 @@ class Recording:
     steps: tuple[Step, ...]
     checkpoints: Checkpoints = field(repr=False)
     program: SourceLine | None = None
+    points: tuple[Point, ...] = ()
+    """The fault points that the run reached."""
     _latest: tuple[int, State] | None = field(default=None, repr=False)
 
     @property

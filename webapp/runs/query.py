@@ -17,7 +17,7 @@ from lessons.real import cases as real_cases
 from lessons.real.playback import scenarios as real_scenarios
 from webapp.http.exceptions import BadRequestError, NotFoundError
 from webapp.http.urls import link, root
-from webapp.http.validation import find_repeats, parse_params
+from webapp.http.validation import find_repeats
 from webapp.runs.cache import get_recording
 from webapp.stage.comparison import ComparedRun, ComparisonView, align
 from webapp.stage.real_comparison import RealComparisonView, align_by_event
@@ -109,7 +109,11 @@ def parse_scenario_query(
     query = request.args if query is None else query
     reserved = (*VIEW_FIELDS, *extra)
     given = {name: value for name, value in query.items() if name not in reserved}
-    settings, problems = parse_params(scenario.Params, given, query, reserved=reserved)
+    problems = find_repeats(query, {field.name: field.label for field in params.fields(scenario.Params)})
+    try:
+        settings = scenario.parse(given, reserved)
+    except params.ValidationError as error:
+        problems += error.problems
     options = parse_playback_options(query, problems)
     tab = _parse_choice(query, "tab", TABS, default_tab(options["mode"]), problems)
     if problems:
@@ -152,7 +156,7 @@ def parse_comparison_query(slug: str, query: MultiDict[str, str], extra: tuple[s
         if key not in given:
             texts = {prefix + name: value for name, value in default.settings.items()} | texts
         try:
-            settings: object = params.parse(scenario.Params, texts, prefix=prefix)
+            settings: object = scenario.parse(texts, prefix=prefix)
         except params.ValidationError as error:
             # Both sides have the same labels, so only a field's name says which side is wrong.
             problems += [replace(problem, form_message="") for problem in error.problems]

@@ -120,7 +120,7 @@ class EditedRun:
         output = _RecordedOutput(recorder, sys.stdout)
         try:
             with redirect_stdout(output), redirect_stderr(output):
-                self._scenario.run(settings, recorder)
+                self._scenario.perform(settings, recorder)
         except StepLimitReached:
             raise
         except BaseException as error:

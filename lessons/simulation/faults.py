@@ -1,0 +1,311 @@
+"""Inject faults into a whole program from the outside.
+
+A process is a plain function. Its queue, database and providers are wrapped, and there is a *fault point* before each
+call on them and one after its last call:
+
+    def work_once(queue, mailer):
+        # before-claim
+        if job := queue.claim():
+            # before-send-receipt
+            mailer.send_receipt(job.payload)
+            # before-ack
+            queue.ack(job.token)
+            # after-ack
+
+A point is named after its call, so the name survives edits. SQL is named by its verb and table, as in `before-commit`
+or `before-insert-orders`. When a process repeats a call, the later points are numbered: `before-claim-2`.
+
+The injector doesn't record anything, so it is cheap enough to try thousands of schedules.
+"""
+
+import re
+import sqlite3
+import sys
+from collections import Counter
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from functools import lru_cache, partial
+from types import CodeType, FrameType
+from typing import Any, Literal, NamedTuple, TypeVar, cast
+
+from lessons.simulation import scheduler
+
+T = TypeVar("T")
+
+FaultKind = Literal["crash", "error", "timeout", "stall", "race"]
+"""What the code experiences.
+
+crash: The process dies before the call. Its transaction rolls back, and its later calls have no effect.
+error: The call raises ConnectionError and does nothing.
+timeout: The call takes effect, and then raises TimeoutError.
+stall, race: The process pauses before the call, while the injector's `on_fault` lets other processes run.
+"""
+
+SQL_TABLE = re.compile(r"""\b(?:INTO|FROM|UPDATE(?:\s+OR\s+\w+)?)\s+["`\[]?(\w+)""", re.IGNORECASE)
+SQL_ACTIONS = {
+    "begin": "begin its transaction",
+    "commit": "commit",
+    "insert": "insert into {}",
+    "update": "update {}",
+    "delete": "delete from {}",
+    "select": "query {}",
+}
+METHOD_ACTIONS = {
+    "enqueue": "enqueue the job",
+    "publish": "publish the message",
+    "claim": "claim a job",
+    "ack": "ack the job",
+    "fail": "report the failure",
+    "renew": "renew its lease",
+    "release": "release the job",
+    "replay": "replay the job",
+}
+
+
+class Fault(NamedTuple):
+    """A fault to inject once, when the named process reaches the named point."""
+
+    kind: FaultKind
+    process: str
+    point: str
+
+
+class Call(NamedTuple):
+    """A call on a wrapped object. `action` completes "before it can ...", and `target` is the object's name."""
+
+    name: str
+    action: str
+    target: str
+
+
+class Point(NamedTuple):
+    """A fault point that a process has reached."""
+
+    process: str
+    name: str
+    alias: str | None
+    """Its other name, from the previous call: `before-ack` is also `after-send-receipt`."""
+    call: Call
+    """The call that comes next or, at the end of the function, the last one made."""
+    file: str
+    line: int
+    """The line of the process's own function that makes the call, directly or through a helper."""
+
+    @property
+    def is_end(self) -> bool:
+        return self.name.startswith("after-")
+
+    @property
+    def description(self) -> str:
+        """A phrase that completes "Worker A crashes ..."."""
+        return "after its last call" if self.is_end else f"before it can {self.call.action}"
+
+
+class Exit(NamedTuple):
+    """How a process ended: the value that it returned, or the name of the point at which it crashed."""
+
+    value: Any = None
+    crashed_at: str | None = None
+
+
+@dataclass
+class _Process:
+    name: str
+    code: CodeType
+    latest: Point | None = None
+    crashed_at: str | None = None
+    is_in_call: bool = False
+    transaction: sqlite3.Connection | None = None
+
+
+class FaultInjector:
+    """Runs the processes of one run, and injects the planned faults. Call `scheduler.begin_run` first.
+
+    `on_fault(fault, point)` is called as each fault happens, with the affected process as the current actor.
+    """
+
+    def __init__(self, on_fault: Callable[[Fault, Point], object] = lambda fault, point: None) -> None:
+        self.planned: list[Fault] = []
+        """The faults that haven't happened yet."""
+        self.points: list[Point] = []
+        """Every point that has been reached, in order."""
+        self._on_fault = on_fault
+        self._call_counts: Counter[tuple[str, str]] = Counter()
+        self._running: list[_Process] = []  # During a stall, other processes run inside the stalled one's call.
+
+    def wrap(self, target: T, name: str = "") -> T:
+        """Return a stand-in for a queue, a provider or an SQLite connection, with a fault point before each call."""
+        wrapper = _Connection if isinstance(target, sqlite3.Connection) else _Wrapper
+        return cast(T, wrapper(self, target, name or getattr(target, "name", "the queue")))
+
+    def run(self, name: str, function: Callable[..., Any], *args: Any) -> Exit:
+        """Call `function(*args)` as the named process. A crash ends it, and any other exception propagates."""
+        process = _Process(name, function.__code__)
+        self._running.append(process)
+        try:
+            with scheduler.run_as(name):
+                try:
+                    value = function(*args)
+                    scheduler.check_alive()  # A bare `except` may have swallowed the crash.
+                    if process.latest:
+                        self._reach(process, process.latest._replace(name=_after(process.latest), alias=None))
+                    return Exit(value)
+                finally:
+                    if process.transaction and process.transaction.in_transaction:
+                        process.transaction.rollback()  # A database does this when its client disconnects.
+            return Exit(crashed_at=process.crashed_at)
+        finally:
+            self._running.pop()
+
+    def call(self, call: Call, function: Callable[[], T], db: sqlite3.Connection | None = None) -> T:
+        """Make a call on a wrapped object, injecting any fault that is planned for it."""
+        scheduler.check_alive()
+        process = self._running[-1] if self._running else None
+        if process is None or process.is_in_call or process.name != scheduler.current_actor():
+            return function()
+
+        self._call_counts[process.name, call.name] += 1
+        count = self._call_counts[process.name, call.name]
+        name = f"before-{call.name}" if count == 1 else f"before-{call.name}-{count}"
+        alias = _after(process.latest) if process.latest else None
+        point = Point(process.name, name, alias, call, process.code.co_filename, _current_line(process.code))
+        timeout = self._reach(process, point)
+
+        was_in_transaction = db is not None and db.in_transaction
+        process.is_in_call = True
+        try:
+            result = function()
+        finally:
+            process.is_in_call = False
+            if db is not None and db.in_transaction != was_in_transaction:
+                process.transaction = db if db.in_transaction else None
+        if timeout:
+            self._on_fault(timeout, point)
+            raise TimeoutError(f"{call.target} didn't respond in time")
+        return result
+
+    def _reach(self, process: _Process, point: Point) -> Fault | None:
+        """Inject the faults that happen before a call, and return the timeout that follows it, if any."""
+        process.latest = point
+        self.points.append(point)
+        names = (point.name, point.alias)
+        for fault in [fault for fault in self.planned if fault.process == process.name and fault.point in names]:
+            self.planned.remove(fault)
+            if fault.kind == "timeout":
+                return fault
+            self._on_fault(fault, point)
+            if fault.kind == "error":
+                raise ConnectionError(f"{point.call.target} is unreachable")
+            if fault.kind == "crash":
+                process.crashed_at = point.name
+                scheduler.mark_crashed()
+                raise scheduler.Crash(point.name)
+        return None
+
+
+class _Wrapper:
+    """Forwards everything to its target, and makes each call of a public method through the injector."""
+
+    def __init__(self, injector: FaultInjector, target: Any, name: str) -> None:
+        self._injector, self._target, self._name = injector, target, name
+
+    def __getattr__(self, attribute: str) -> Any:
+        value = getattr(self._target, attribute)
+        if attribute.startswith("_") or not callable(value):
+            return value
+        call = _method_call(attribute, self._name)
+        return lambda *args, **kwargs: self._injector.call(call, partial(value, *args, **kwargs))
+
+
+class _Connection:
+    """Forwards everything to an SQLite connection, and runs each statement through the injector."""
+
+    def __init__(self, injector: FaultInjector, db: Any, name: str) -> None:
+        self._injector, self._db = injector, db
+
+    def __getattr__(self, attribute: str) -> Any:
+        return getattr(self._db, attribute)
+
+    def cursor(self) -> "_Cursor":
+        return _Cursor(self._injector, self._db)
+
+    def execute(self, sql: str, parameters: Any = (), /) -> "_Cursor":
+        return self.cursor().execute(sql, parameters)
+
+    def executemany(self, sql: str, parameters: Any, /) -> "_Cursor":
+        return self.cursor().executemany(sql, parameters)
+
+    def executescript(self, script: str, /) -> object:
+        return self._injector.call(_sql_call(script), partial(self._db.executescript, script), self._db)
+
+    def commit(self) -> None:
+        if self._db.in_transaction:
+            self.execute("COMMIT")
+
+    def rollback(self) -> None:
+        if self._db.in_transaction:
+            self.execute("ROLLBACK")
+
+    def __enter__(self) -> "_Connection":
+        return self
+
+    def __exit__(self, error_type: object, error: object, traceback: object) -> None:
+        if error_type is None:
+            self.commit()
+        else:
+            self.rollback()
+
+
+class _Cursor:
+    def __init__(self, injector: FaultInjector, db: sqlite3.Connection) -> None:
+        self._injector, self._db, self._cursor = injector, db, db.cursor()
+
+    def __getattr__(self, attribute: str) -> Any:
+        return getattr(self._cursor, attribute)
+
+    def __iter__(self) -> Iterator[Any]:
+        return iter(self._cursor)
+
+    def __next__(self) -> Any:
+        return next(self._cursor)
+
+    def execute(self, sql: str, parameters: Any = (), /) -> "_Cursor":
+        call, execute = _sql_call(sql), partial(self._cursor.execute, sql, parameters)
+        if call.name == "rollback":  # Not a fault point: a crash here would roll back too.
+            execute()
+        else:
+            self._injector.call(call, execute, self._db)
+        return self
+
+    def executemany(self, sql: str, parameters: Any, /) -> "_Cursor":
+        for values in parameters:
+            self.execute(sql, values)
+        return self
+
+
+@lru_cache(256)
+def _method_call(method: str, target: str) -> Call:
+    verb, _, noun = method.partition("_")
+    action = f"{verb} the {noun.replace('_', ' ')}" if noun else f"call {target}"
+    return Call(method.replace("_", "-"), METHOD_ACTIONS.get(method, action), target)
+
+
+@lru_cache(256)
+def _sql_call(sql: str) -> Call:
+    keyword = next(iter(re.findall(r"\w+", sql.lower())), "sql")
+    verb = {"end": "commit", "replace": "insert"}.get(keyword, keyword)
+    table = match[1] if (match := SQL_TABLE.search(sql)) else ""
+    name = f"{verb}-{table.lower().replace('_', '-')}" if table else verb
+    return Call(name, SQL_ACTIONS.get(verb, "run its statement").format(table or "the database"), "the database")
+
+
+def _after(point: Point) -> str:
+    """Return the name of the point that follows a point's call."""
+    return point.name.replace("before-", "after-", 1)
+
+
+def _current_line(code: CodeType) -> int:
+    frame: FrameType | None = sys._getframe()
+    while frame and frame.f_code is not code:
+        frame = frame.f_back
+    return frame.f_lineno if frame else code.co_firstlineno
