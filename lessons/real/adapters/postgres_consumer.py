@@ -11,6 +11,7 @@ from lessons.real.events import report
 from lessons.real.handler import pause
 from lessons.real.postgres.idempotent_consumer import SCHEMA, process_once
 
+CONSUMER = "loyalty"
 MESSAGE_ID = "order-1001-paid"
 POINTS = 204
 
@@ -19,18 +20,21 @@ settings = json.loads(os.environ["QUEUE_SETTINGS"])
 
 
 def check_then_insert(
-    db: psycopg.Connection[Any], message_id: str, handle: Callable[[], object]
+    db: psycopg.Connection[Any],
+    consumer: str,
+    message_id: str,
+    handle: Callable[[], object],
 ) -> bool:
     """Deduplicate the wrong way. Don't copy this: use `process_once`."""
     with db.transaction():
         # Concurrent duplicates all pass this check, because none has committed yet.
-        query = "SELECT 1 FROM processed_messages WHERE message_id = %s"
-        if db.execute(query, (message_id,)).fetchone():
+        query = "SELECT FROM processed_messages WHERE (consumer, message_id) = (%s, %s)"
+        if db.execute(query, (consumer, message_id)).rowcount:
             return False
         handle()
         db.execute(
-            "INSERT INTO processed_messages VALUES (%s) ON CONFLICT DO NOTHING",
-            (message_id,),
+            "INSERT INTO processed_messages VALUES (%s, %s) ON CONFLICT DO NOTHING",
+            (consumer, message_id),
         )
         return True
 
@@ -46,7 +50,7 @@ def work() -> None:
     deduplicate = check_then_insert if settings["check_first"] else process_once
     report("worker_started")
     report("started", MESSAGE_ID)
-    if deduplicate(db, MESSAGE_ID, credit_points):
+    if deduplicate(db, CONSUMER, MESSAGE_ID, credit_points):
         report("side_effect", MESSAGE_ID, detail=f"{POINTS} points credited")
     else:
         report("duplicate_ignored", MESSAGE_ID)

@@ -1,18 +1,20 @@
 """A job queue in one PostgreSQL table, safe for any number of workers.
 
-Give each worker its own connection, opened with `autocommit=True`. To save a job
-atomically with your own data, call `enqueue` inside `with db.transaction():`.
+`enqueue` works on any connection and joins its transaction, so a job can be saved
+atomically with your own data. Give each worker its own connection, opened with
+`autocommit=True`: the other methods that change a job raise ValueError without it.
 """
 
 import random
 from collections.abc import Callable, Mapping
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 from typing import Any, Literal
 from uuid import UUID, uuid4
 
 from psycopg import Connection
-from psycopg.rows import class_row
+from psycopg.rows import class_row, tuple_row
 from psycopg.types.json import Jsonb
 
 SCHEMA = """
@@ -56,23 +58,29 @@ class JobQueue:
     backoff: Callable[[int], int] = default_backoff
     clock: Callable[[], datetime] | None = None  # for tests
 
+    def __post_init__(self) -> None:
+        if self.max_attempts < 1 or self.lease_ms < 1:
+            raise ValueError("max_attempts and lease_ms must be at least 1")
+
     def enqueue(
         self, type: str, payload: Mapping[str, Any], id: str | None = None
     ) -> str | None:
         """Add a job and return its ID, or None if that ID is already in the table."""
-        id = id or str(uuid4())
-        inserted = self.db.execute(
+        job = self._fetch(
             """
             INSERT INTO jobs (id, type, payload, run_at) VALUES (%s, %s, %s, %s)
-            ON CONFLICT (id) DO NOTHING
+            ON CONFLICT (id) DO NOTHING RETURNING *
             """,
-            (id, type, Jsonb(dict(payload)), self._now()),
+            id or str(uuid4()),
+            type,
+            Jsonb(dict(payload)),
+            self._now(),
         )
-        return id if inserted.rowcount else None
+        return job.id if job else None
 
     def claim(self) -> Job | None:
         """Lease the job that has been ready longest. Return None if none is ready."""
-        with self.db.transaction():
+        with self._transaction():
             while job := self._lock_next_job():
                 if job.attempts < self.max_attempts:
                     return self._lease(job)
@@ -82,35 +90,53 @@ class JobQueue:
 
     def ack(self, token: UUID | None) -> Literal["done", "lost"]:
         """Delete a finished job. Return "lost" if the token is no longer current."""
-        deleted = self.db.execute("DELETE FROM jobs WHERE token = %s", (token,))
-        return "done" if deleted.rowcount else "lost"
+        with self._transaction():
+            job = self._fetch("DELETE FROM jobs WHERE token = %s RETURNING *", token)
+        return "done" if job else "lost"
+
+    def renew(self, token: UUID | None) -> bool:
+        """Restart a job's lease. If this returns False, stop: the job isn't yours.
+
+        A heartbeat thread needs a JobQueue with its own connection.
+        """
+        with self._transaction():
+            query = "UPDATE jobs SET run_at = %s WHERE token = %s RETURNING *"
+            return self._fetch(query, self._after(self.lease_ms), token) is not None
 
     def fail(
         self, token: UUID | None, error: str, permanent: bool = False
     ) -> Literal["retry", "dead", "lost"]:
         """Schedule a retry, or dead-letter the job if retrying is pointless."""
-        with self.db.transaction():
+        error = _storable(error)
+        with self._transaction():
             job = self._fetch("SELECT * FROM jobs WHERE token = %s FOR UPDATE", token)
             if job is None:
                 return "lost"
             if permanent or job.attempts >= self.max_attempts:
                 self._dead_letter(job, error)
                 return "dead"
-            delay = timedelta(milliseconds=self.backoff(job.attempts))
             self.db.execute(
                 """
                 UPDATE jobs SET run_at = %s, token = NULL, last_error = %s
                 WHERE id = %s
                 """,
-                (self._now() + delay, error, job.id),
+                (self._after(self.backoff(job.attempts)), error, job.id),
             )
             return "retry"
+
+    def replay(self, id: str) -> bool:
+        """Give a dead job a new set of attempts. Return False if it isn't dead."""
+        with self._transaction():
+            query = """
+                UPDATE jobs SET dead = false, attempts = 0, run_at = %s
+                WHERE id = %s AND dead RETURNING *
+            """
+            return self._fetch(query, self._now(), id) is not None
 
     @property
     def pending(self) -> int:
         """Count the jobs that are ready, leased or waiting for a retry."""
-        [(count,)] = self.db.execute("SELECT count(*) FROM jobs WHERE NOT dead")
-        return int(count)
+        return int(self._fetch_value("SELECT count(*) FROM jobs WHERE NOT dead"))
 
     @property
     def dead(self) -> list[Job]:
@@ -137,7 +163,7 @@ class JobQueue:
             WHERE id = %s RETURNING *
             """,
             uuid4(),
-            self._now() + timedelta(milliseconds=self.lease_ms),
+            self._after(self.lease_ms),
             job.id,
         )
 
@@ -151,9 +177,26 @@ class JobQueue:
         jobs = self.db.cursor(row_factory=class_row(Job))
         return jobs.execute(query, params).fetchone()
 
+    def _fetch_value(self, query: str) -> Any:
+        [(value,)] = self.db.cursor(row_factory=tuple_row).execute(query)
+        return value
+
+    def _transaction(self) -> AbstractContextManager[object]:
+        if not self.db.autocommit:  # this could be a savepoint that never commits
+            raise ValueError("a worker's connection needs autocommit=True")
+        return self.db.transaction()
+
     def _now(self) -> datetime:
         if self.clock:
             return self.clock()
         # Workers' clocks can disagree, so they all use the database's.
-        [(now,)] = self.db.execute("SELECT clock_timestamp()")
-        return now
+        return self._fetch_value("SELECT clock_timestamp()")
+
+    def _after(self, ms: int) -> datetime:
+        # Add in UTC. In local time, the sum is an hour off when the clocks change.
+        return self._now().astimezone(UTC) + timedelta(milliseconds=ms)
+
+
+def _storable(text: str) -> str:
+    """Escape NULs and lone surrogates, which a text column can't hold."""
+    return text.encode(errors="backslashreplace").decode().replace("\0", r"\x00")

@@ -1,7 +1,7 @@
 """The take-home job queue, outbox and idempotent consumer, on a real PostgreSQL server."""
 
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
+from contextlib import ExitStack, closing, nullcontext, suppress
 from datetime import UTC, datetime, timedelta
 from importlib import import_module
 
@@ -12,6 +12,7 @@ from lessons.reference.clock import ManualClock
 
 PROMISES = [name for name in vars(queue_tests) if name.startswith("test_")]
 LEASE_MS = 30_000
+UNSTORABLE, ESCAPED = "bad \0 byte in caf\udce9", r"bad \x00 byte in caf\udce9"
 
 
 @pytest.fixture(scope="module")
@@ -46,15 +47,34 @@ def connect(url):
     import psycopg
 
     with ExitStack() as stack:
-        yield lambda: stack.enter_context(psycopg.connect(url, autocommit=True, options="-c lock_timeout=30s"))
+
+        def connect(**options):
+            options = {"autocommit": True, "options": "-c lock_timeout=30s"} | options
+            return stack.enter_context(psycopg.connect(url, **options))
+
+        yield connect
 
 
-@pytest.fixture
-def db(connect, job_queue, outbox, consumer):
-    db = connect()
+@pytest.fixture(params=["tuple_row", "dict_row"])
+def db(request, connect, job_queue, outbox, consumer):
+    db = connect(row_factory=getattr(import_module("psycopg.rows"), request.param))
     db.execute("DROP SCHEMA public CASCADE; CREATE SCHEMA public")
     db.execute(job_queue.SCHEMA + outbox.SCHEMA + consumer.SCHEMA)
     return db
+
+
+def column(db, query):
+    from psycopg.rows import scalar_row
+
+    return db.cursor(row_factory=scalar_row).execute(query).fetchall()
+
+
+async def asynchronous():
+    pass
+
+
+def generator():
+    yield
 
 
 def as_datetime(clock):
@@ -119,6 +139,93 @@ def test_permanent_error_skips_the_retries(queue):
     assert [job.last_error for job in queue.dead] == ["no such address"]
 
 
+@pytest.mark.parametrize(
+    "now",
+    ["2026-10-25 00:59:50Z", "2026-10-25 01:30:00Z", "2026-03-29 00:59:50Z"],
+    ids=["before the clocks go back", "in the repeated hour", "before the clocks go forward"],
+)
+def test_leases_and_retry_delays_keep_their_length_when_the_clocks_change(job_queue, db, now):
+    # With pg_catalog last on the search path, this function replaces the database's own clock.
+    db.execute(f"CREATE FUNCTION clock_timestamp() RETURNS timestamptz RETURN timestamptz '{now}'")
+    db.execute("SET search_path = public, pg_catalog; SET timezone = 'Europe/Berlin'")
+    queue = job_queue.JobQueue(db, lease_ms=LEASE_MS, backoff=lambda attempt: 20_000)
+
+    def hidden_for_s():
+        [run_at] = column(db, "SELECT run_at FROM jobs")
+        return (run_at.astimezone(UTC) - datetime.fromisoformat(now)).total_seconds()
+
+    queue.enqueue("send-receipt", {})
+    assert hidden_for_s() == 0
+    token = queue.claim().token
+    assert (hidden_for_s(), queue.claim()) == (30, None)
+    queue.renew(token)
+    assert hidden_for_s() == 30
+    queue.fail(token, "503")
+    assert hidden_for_s() == 20
+
+
+def test_renewal_restarts_the_lease_until_another_worker_takes_the_job(queue, clock):
+    queue.enqueue("send-receipt", {})
+    token = queue.claim().token
+    clock.advance(LEASE_MS - 1)
+
+    assert queue.renew(token)
+    clock.advance(LEASE_MS - 1)
+    assert queue.claim() is None
+    clock.advance(1)
+    assert queue.claim().attempts == 2
+    assert not queue.renew(token)
+
+
+def test_only_a_dead_job_can_be_replayed_and_it_starts_from_its_first_attempt(queue):
+    queue.enqueue("send-receipt", {}, id="receipt")
+    token = queue.claim().token
+    assert not queue.replay("receipt")
+    queue.fail(token, "no such address", permanent=True)
+
+    assert (queue.replay("unknown"), queue.replay("receipt"), queue.replay("receipt")) == (False, True, False)
+    assert (queue.dead, queue.claim().attempts, queue.ack(token)) == ([], 1, "lost")
+
+
+@pytest.mark.parametrize("permanent", [False, True])
+def test_any_error_text_can_be_saved(queue, db, permanent):
+    queue.enqueue("send-receipt", {})
+
+    queue.fail(queue.claim().token, UNSTORABLE, permanent)
+
+    assert column(db, "SELECT last_error FROM jobs") == [ESCAPED]
+
+
+@pytest.mark.parametrize("setting", ["max_attempts", "lease_ms"])
+def test_settings_must_be_positive(job_queue, db, setting):
+    with pytest.raises(ValueError, match=setting):
+        job_queue.JobQueue(db, **{setting: 0})
+
+
+def test_without_autocommit_a_producer_works_and_everything_else_refuses(job_queue, outbox, consumer, db, connect):
+    manual = connect(autocommit=False)
+    queue = job_queue.JobQueue(manual)
+    queue.enqueue("send-receipt", {})
+    outbox.add_message(manual, "send-receipt", {})
+    assert job_queue.JobQueue(db).pending == 0
+    manual.commit()
+    job = job_queue.JobQueue(db).claim()
+
+    for action in [
+        queue.claim,
+        lambda: queue.ack(job.token),
+        lambda: queue.fail(job.token, "503"),
+        lambda: queue.renew(job.token),
+        lambda: queue.replay(job.id),
+        lambda: outbox.relay_batch(manual, print),
+        lambda: outbox.requeue(manual, 1),
+        lambda: consumer.process_once(manual, "loyalty", "order-1-paid", print),
+    ]:
+        with pytest.raises(ValueError, match="autocommit=True"):
+            action()
+    assert outbox.relay_batch(db, print) == 1
+
+
 def test_enqueue_rolls_back_with_the_callers_transaction(queue, db):
     with db.transaction(force_rollback=True):
         queue.enqueue("send-receipt", {})
@@ -140,6 +247,67 @@ def test_outbox_message_rolls_back_with_the_callers_transaction(outbox, db, queu
         outbox.add_message(db, "send-receipt", {"order_id": 1})
 
     assert outbox.relay_batch(db, queue.enqueue) == 0
+
+
+def test_relay_publishes_the_type_the_payload_and_a_stable_id(outbox, db):
+    published = []
+    row_id = outbox.add_message(db, "send-receipt", {"order_id": 1001})
+
+    assert outbox.relay_batch(db, lambda *message: published.append(message)) == 1
+    assert published == [("send-receipt", {"order_id": 1001}, f"outbox-{row_id}")]
+
+
+def test_rejected_row_backs_off_and_is_parked_while_the_rows_behind_it_are_sent(outbox, db):
+    bad_id = outbox.add_message(db, "bad", {})
+    outbox.add_message(db, "good", {})
+    tried, delays = [], []
+
+    def publish(type, payload, id):
+        tried.append(type)
+        if type == "bad":
+            raise ValueError(UNSTORABLE)
+
+    for _ in range(4):
+        # now() stands still inside a transaction, so the result doesn't depend on how fast the test runs.
+        with db.transaction():
+            db.execute("UPDATE outbox SET try_at = now()")
+            outbox.relay_batch(db, publish, batch_size=1, max_attempts=3)
+            outbox.relay_batch(db, publish, batch_size=1, max_attempts=3)
+            delays += column(db, "SELECT try_at - now() FROM outbox WHERE type = 'bad'")
+            assert outbox.requeue(db, bad_id + 1) is False
+
+    assert tried == ["bad", "good", "bad", "bad"]
+    assert delays[0] >= timedelta(seconds=1) and delays[1] >= timedelta(seconds=2)
+    assert column(db, "SELECT last_error FROM outbox WHERE parked") == [f"ValueError: {ESCAPED}"]
+    assert outbox.requeue(db, bad_id)
+    assert column(db, "SELECT failures FROM outbox") == [0, 0]
+    assert outbox.relay_batch(db, print) == 1
+
+
+@pytest.mark.parametrize("swallowed", [False, True])
+def test_database_error_in_publish_fails_only_that_row(outbox, db, swallowed):
+    for divisor in (0, 1):
+        outbox.add_message(db, "divide", {"by": divisor})
+
+    def publish(type, payload, id):
+        with suppress(Exception) if swallowed else nullcontext():
+            db.execute("SELECT 1 / %s", (payload["by"],))
+
+    assert outbox.relay_batch(db, publish) == 1
+    assert column(db, "SELECT failures FROM outbox WHERE sent_at IS NULL") == [1]
+
+
+@pytest.mark.parametrize("function", [asynchronous, generator])
+def test_function_that_would_never_run_is_refused(outbox, consumer, db, function):
+    outbox.add_message(db, "send-receipt", {})
+
+    with closing(function()) as unfinished:
+        assert outbox.relay_batch(db, lambda *message: unfinished) == 0
+        with pytest.raises(TypeError, match="async"):
+            consumer.process_once(db, "loyalty", "order-1-paid", lambda: unfinished)
+
+    assert "async" in column(db, "SELECT last_error FROM outbox WHERE sent_at IS NULL")[0]
+    assert consumer.process_once(db, "loyalty", "order-1-paid", print)
 
 
 def test_second_relay_skips_the_batch_that_the_first_holds(outbox, db, connect):
@@ -165,14 +333,15 @@ def test_failed_relay_repeats_its_whole_batch_and_the_queue_ignores_the_duplicat
         published.append(id)
         queue.enqueue(type, payload, id)
         if len(published) == 3:
-            raise ConnectionError
+            raise outbox.QueueUnreachable
 
-    with pytest.raises(ConnectionError):
+    with pytest.raises(outbox.QueueUnreachable):
         outbox.relay_batch(db, publish)
     outbox.relay_batch(db, publish)
 
     assert published == ["outbox-1", "outbox-2", "outbox-3"] * 2
     assert queue.pending == 3
+    assert column(db, "SELECT failures FROM outbox") == [0, 0, 0]
 
 
 @pytest.mark.parametrize("first_rolls_back", [False, True])
@@ -183,8 +352,8 @@ def test_concurrent_duplicate_waits_and_runs_only_if_the_first_delivery_rolls_ba
 
     with ThreadPoolExecutor() as pool:
         with db.transaction(force_rollback=first_rolls_back):
-            assert consumer.process_once(db, "order-1-paid", lambda: None)
-            duplicate = pool.submit(consumer.process_once, connect(), "order-1-paid", lambda: None)
+            assert consumer.process_once(db, "loyalty", "order-1-paid", lambda: None)
+            duplicate = pool.submit(consumer.process_once, connect(), "loyalty", "order-1-paid", lambda: None)
             wait_until(lambda: db.execute("SELECT 1 FROM pg_locks WHERE NOT granted").fetchone(), "the duplicate")
 
         assert duplicate.result() == first_rolls_back
@@ -192,6 +361,36 @@ def test_concurrent_duplicate_waits_and_runs_only_if_the_first_delivery_rolls_ba
 
 def test_message_can_be_processed_again_after_its_handler_fails(consumer, db):
     with pytest.raises(ZeroDivisionError):
-        consumer.process_once(db, "order-1-paid", lambda: 1 / 0)
+        consumer.process_once(db, "loyalty", "order-1-paid", lambda: 1 / 0)
 
-    assert consumer.process_once(db, "order-1-paid", lambda: None)
+    assert consumer.process_once(db, "loyalty", "order-1-paid", lambda: None)
+
+
+def test_each_consumer_processes_a_message_once(consumer, db):
+    deliveries = ["loyalty", "receipts", "loyalty", "receipts"]
+
+    assert [consumer.process_once(db, name, "order-1-paid", print) for name in deliveries] == [True, True, False, False]
+
+
+@pytest.mark.parametrize("how", ["catches an error", "raises Rollback", "runs ROLLBACK"])
+def test_handler_that_quietly_aborts_the_transaction_is_not_reported_as_done(consumer, db, how):
+    import psycopg
+
+    def handle():
+        if how == "raises Rollback":
+            raise psycopg.Rollback
+        with suppress(psycopg.Error):
+            db.execute("SELECT 1 / 0" if how == "catches an error" else "ROLLBACK")
+
+    with pytest.raises(RuntimeError, match="aborted"):
+        consumer.process_once(db, "loyalty", "order-1-paid", handle)
+
+    assert consumer.process_once(db, "loyalty", "order-1-paid", print)
+
+
+def test_handler_can_recover_from_an_error_in_its_own_savepoint(consumer, db):
+    def handle():
+        with suppress(Exception), db.transaction():
+            db.execute("SELECT 1 / 0")
+
+    assert [consumer.process_once(db, "loyalty", "order-1-paid", handle) for _ in range(2)] == [True, False]
