@@ -3,15 +3,16 @@
 import sqlite3
 from collections.abc import Iterator
 from contextlib import contextmanager
+from typing import Any
 
 
 @contextmanager
 def transaction(db: sqlite3.Connection) -> Iterator[None]:
     """Run a block atomically: commit if it finishes, roll back if it raises.
 
-    Open `db` with `isolation_level=None`, so that sqlite3 doesn't start
-    transactions of its own.
+    Raises ValueError unless `db` is in autocommit mode.
     """
+    require_autocommit(db)
     # IMMEDIATE takes the write lock now. Otherwise two transactions could both
     # read, and one of them would fail when it tried to write.
     db.execute("BEGIN IMMEDIATE")
@@ -22,3 +23,17 @@ def transaction(db: sqlite3.Connection) -> Iterator[None]:
         if db.in_transaction:  # some errors, such as a full disk, already roll back
             db.execute("ROLLBACK")
         raise
+
+
+def require_autocommit(db: sqlite3.Connection) -> None:
+    """Raise ValueError if sqlite3 would start transactions that nothing commits."""
+    autocommit = getattr(db, "autocommit", None) is True  # new in Python 3.12
+    if db.isolation_level is not None and not autocommit:
+        raise ValueError("open the connection with isolation_level=None")
+
+
+def query(db: sqlite3.Connection, sql: str, values: Any = ()) -> list[tuple[Any, ...]]:
+    """Run a statement and return its rows as tuples, whatever `db.row_factory` is."""
+    cursor = db.execute(sql, values)
+    cursor.row_factory = None
+    return cursor.fetchall()

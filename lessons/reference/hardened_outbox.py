@@ -14,10 +14,11 @@ No transaction is open during a publish, so a slow queue never blocks checkout.
 
 import json
 import sqlite3
+from collections.abc import AsyncGenerator, Awaitable, Generator
 from dataclasses import dataclass
 
 from .backoff import Backoff, exponential_backoff
-from .database import transaction
+from .database import query, require_autocommit, transaction
 from .outbox import Publish, QueueUnreachable
 
 SCHEMA = """
@@ -85,16 +86,20 @@ def relay_outbox(
     rows = claim_rows(db, now_ms, batch_size, claim_ms)
     for index, row in enumerate(rows):
         try:
-            publish(row.type, json.loads(row.payload), f"outbox-{row.id}")
+            result = publish(row.type, json.loads(row.payload), f"outbox-{row.id}")
+            if isinstance(result, Awaitable | Generator | AsyncGenerator):  # never ran
+                raise TypeError("publish must not be async or a generator")
         except QueueUnreachable:
             release_rows(db, rows[index:])
             raise
         except Exception as error:
+            # SQLite can't store a lone surrogate, such as one from a bad file name.
+            reason = str(error).encode(errors="backslashreplace").decode()
             attempt = row.attempts + 1
             if attempt < max_attempts:
-                schedule_retry(db, row, str(error), now_ms + backoff(attempt))
+                schedule_retry(db, row, reason, now_ms + backoff(attempt))
             else:
-                park(db, row, str(error), now_ms)
+                park(db, row, reason, now_ms)
         else:
             mark_sent(db, row, now_ms)
             published += 1
@@ -106,7 +111,8 @@ def claim_rows(
 ) -> list[OutboxRow]:
     """Reserve the oldest rows that are ready for `claim_ms`, and return them."""
     with transaction(db):
-        rows = db.execute(
+        rows = query(
+            db,
             """
             UPDATE outbox SET claimed_until_ms = :now_ms + :claim_ms
             WHERE id IN (
@@ -119,7 +125,7 @@ def claim_rows(
             RETURNING id, type, payload, attempts, claimed_until_ms
             """,
             {"now_ms": now_ms, "claim_ms": claim_ms, "batch_size": batch_size},
-        ).fetchall()
+        )
     # RETURNING doesn't guarantee any order.
     return sorted((OutboxRow(*row) for row in rows), key=lambda row: row.id)
 
@@ -178,14 +184,16 @@ def release_rows(db: sqlite3.Connection, rows: list[OutboxRow]) -> None:
 
 def parked_stats(db: sqlite3.Connection) -> ParkedStats:
     """Count the parked messages. Alert when there are any."""
-    count, since_ms = db.execute(
-        "SELECT count(*), min(parked_at_ms) FROM outbox WHERE parked_at_ms IS NOT NULL"
-    ).fetchone()
+    [(count, since_ms)] = query(
+        db,
+        "SELECT count(*), min(parked_at_ms) FROM outbox WHERE parked_at_ms IS NOT NULL",
+    )
     return ParkedStats(count, since_ms)
 
 
 def requeue(db: sqlite3.Connection, id: int) -> bool:
     """Retry a parked message from attempt 1. Returns False if it isn't parked."""
+    require_autocommit(db)
     updated = db.execute(
         """
         UPDATE outbox SET parked_at_ms = NULL, attempts = 0, try_at_ms = 0
@@ -198,6 +206,7 @@ def requeue(db: sqlite3.Connection, id: int) -> bool:
 
 def discard(db: sqlite3.Connection, id: int) -> bool:
     """Delete a parked message. Returns False if it isn't parked."""
+    require_autocommit(db)
     deleted = db.execute(
         "DELETE FROM outbox WHERE id = ? AND parked_at_ms IS NOT NULL", (id,)
     )
@@ -206,5 +215,6 @@ def discard(db: sqlite3.Connection, id: int) -> bool:
 
 def delete_sent(db: sqlite3.Connection, sent_before_ms: int) -> int:
     """Delete rows that were published before the given time, and return how many."""
+    require_autocommit(db)
     deleted = db.execute("DELETE FROM outbox WHERE sent_at_ms < ?", (sent_before_ms,))
     return deleted.rowcount

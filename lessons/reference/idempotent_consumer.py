@@ -2,6 +2,9 @@
 
 The consumer records the message ID and applies the side effect in one transaction,
 so a crash can't leave one without the other.
+
+The processed_messages table belongs to this one consumer. To share it with others that
+receive the same messages, add the consumer's name to its primary key.
 """
 
 import sqlite3

@@ -5,7 +5,8 @@ on its own. Instead, checkout saves the message in the same transaction as the o
 and a relay publishes it later.
 
 This relay assumes that it is the only one running, and a message that always fails
-blocks the messages behind it. hardened_outbox.py removes both limitations.
+blocks the messages behind it. hardened_outbox.py removes both limitations, and it
+checks what this file assumes: tuple rows, and `isolation_level=None`.
 """
 
 import json
@@ -34,7 +35,8 @@ CREATE TABLE outbox (
 TOTAL_KOBO = 2_042_500
 
 Publish = Callable[[str, Payload, str], object]
-"""Takes a job type, a payload and a job ID, like a queue's `enqueue`."""
+"""Takes a job type, a payload and a job ID, like a queue's `enqueue`. It must return
+only once the queue has accepted the job, so it can't be async."""
 
 
 class QueueUnreachable(ConnectionError):

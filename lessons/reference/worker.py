@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Mapping
 from typing import Protocol, runtime_checkable
 
 from .clock import Clock, seconds
@@ -70,7 +70,9 @@ class Worker:
     def _handle(self, job: Delivery) -> None:
         if job.type not in self.handlers:
             raise LookupError(f"no handler for {job.type}")
-        self.handlers[job.type](job)
+        result = self.handlers[job.type](job)
+        if isinstance(result, Awaitable | Generator | AsyncGenerator):  # it never ran
+            raise TypeError("a handler must not be async or a generator")
 
     def _postpone(self, job: Delivery, error: RetryLater) -> str:
         if isinstance(self.queue, SupportsRelease):
@@ -109,7 +111,7 @@ class Delivery(Protocol):
     def token(self) -> str: ...
 
 
-Handler = Callable[[Delivery], None]
+Handler = Callable[[Delivery], object]
 """Does a job's work. It returns on success and raises on failure."""
 
 

@@ -127,3 +127,37 @@ def test_parallel_relays_publish_each_row_once(db, tmp_path):
     with ThreadPoolExecutor(3) as pool:
         published = [id for ids in pool.map(run_relay, range(3)) for id in ids]
     assert sorted(published) == sorted(f"outbox-{number}" for number in range(1, 61))
+
+
+def test_async_publish_sends_nothing_because_it_never_ran(db):
+    async def publish():
+        pass
+
+    with closing(publish()) as coroutine:
+        assert relay_outbox(db, lambda *message: coroutine, now_ms=0) == 0
+
+    assert column(db, "sent_at_ms") == [None] * 3
+
+
+def test_any_error_text_can_be_saved(db):
+    def publish(type, payload, id):
+        raise ValueError("no file named caf\udce9")
+
+    relay_outbox(db, publish, now_ms=0)
+
+    assert column(db, "last_error") == [r"no file named caf\udce9"] * 3
+
+
+def test_connection_may_return_rows_as_dictionaries(db):
+    db.row_factory = lambda cursor, row: dict(sqlite3.Row(cursor, row))
+
+    assert relay_outbox(db, reject("outbox-1"), now_ms=5, max_attempts=1) == 2
+    assert parked_stats(db) == ParkedStats(count=1, since_ms=5)
+
+
+def test_connection_that_would_never_commit_is_refused(db):
+    db.isolation_level = "DEFERRED"
+
+    for action in (requeue, discard, delete_sent, lambda db, now_ms: relay_outbox(db, accept, now_ms)):
+        with pytest.raises(ValueError, match="isolation_level=None"):
+            action(db, 1)
