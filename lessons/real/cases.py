@@ -105,6 +105,16 @@ _CELERY = {
 _ACKS_LATE = {**_CELERY, "task_acks_late": True, "worker_prefetch_multiplier": 1}
 
 _RQ = {"retry": {"max": 2}}
+# By default, an idle RQ worker looks for abandoned jobs every 810 s. A job's heartbeat
+# lasts for job_monitoring_interval plus a fixed 60 s, so these runs still take a while.
+_RQ_CRASH = {
+    **_RQ,
+    "worker": {
+        "job_monitoring_interval": 1,
+        "maintenance_interval": 1,
+        "worker_ttl": 16,  # an idle worker wakes up 15 s before this
+    },
+}
 _QUORUM = {"x-queue-type": "quorum"}
 
 CASES = [
@@ -160,11 +170,12 @@ CASES = [
         "rq",
         "rq_worker",
         {
-            "crash-before-ack": _RQ,
-            "crash-before-effect": _RQ,
+            "crash-before-ack": _RQ_CRASH,
+            "crash-before-effect": _RQ_CRASH,
+            "child-crash": _RQ,
             "slow-job": {**_RQ, "job_timeout": LEASE_S},
             "retries": {"retry": {"max": 3, "interval": [1, 2, 4]}},
-            "poison-job": _RQ,
+            "poison-job": _RQ_CRASH,
             "duplicate-enqueue": _RQ,
         },
     ),

@@ -46,7 +46,7 @@ class ReportingWorker(Worker):
 
 
 def work() -> None:
-    worker = ReportingWorker([queue], connection=redis)
+    worker = ReportingWorker([queue], connection=redis, **settings.get("worker", {}))
     report("worker_started")
     worker.work(with_scheduler=True)  # retries with a delay need the scheduler
 

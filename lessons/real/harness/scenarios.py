@@ -164,12 +164,8 @@ def _start_job(run: Run, payload: dict[str, int]) -> None:
 
 
 def _crash_and_restart(run: Run) -> None:
-    if run.case.system == "rq":
-        # RQ takes over a minute to notice a dead worker, so kill only its work horse.
-        run.kill_paused_worker(only_child=True)
-    else:
-        run.kill_paused_worker()
-        run.start_workers()
+    run.kill_paused_worker()
+    run.start_workers()
     if run.case.system == "celery":
         run.watch(LEASE_S + 2)  # give a redelivery the chance to show up
 

@@ -31,9 +31,9 @@ SIMULATIONS = {
 
 _EARLY_ACK = "By default Celery acks without waiting for the task to finish"
 _KILL_WAITS = "The test script waits for that ack before it kills the worker."
-_RQ_HORSE = (
-    "Only RQ's work horse, the child process that runs the job, is killed. The worker "
-    "notices at once, and retries because the job was enqueued with Retry"
+_ABANDONED = (
+    "When the dead worker's heartbeat expires, another worker's maintenance task finds "
+    "the abandoned job. The job runs again only because it was enqueued with Retry"
 )
 _CLOSED = "RabbitMQ doesn't wait for a lease. It redelivers when the connection closes."
 _RESENT = "In the simulation, the producer is a relay that resends after a crash."
@@ -66,9 +66,13 @@ DIFFERENCES = {
     "celery-reject.child-crash": (
         "The worker survives and requeues the task, without waiting for a timeout."
     ),
-    "rq.crash-before-ack": f"{_RQ_HORSE}.",
-    "rq.crash-before-effect": f"{_RQ_HORSE}.",
-    "rq.poison-job": f"{_RQ_HORSE}(max=2).",
+    "rq.crash-before-ack": f"{_ABANDONED}.",
+    "rq.crash-before-effect": f"{_ABANDONED}.",
+    "rq.child-crash": (
+        "The worker notices at once that its child process, the work horse, has died. "
+        "It retries only because the job was enqueued with Retry."
+    ),
+    "rq.poison-job": f"{_ABANDONED}(max=2).",
     "rq.slow-job": "RQ's job_timeout stops the first attempt, which a lease can't do.",
     "rq.duplicate-enqueue": f"Without unique=True, RQ {_SAME_ID}",
     "rabbitmq.crash-before-ack": _CLOSED,

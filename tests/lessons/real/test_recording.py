@@ -55,6 +55,13 @@ def test_recordings_show_what_the_docs_claim(system, scenario, effect, end_state
     assert (outcome.effect, outcome.end_state) == (effect, end_state)
 
 
+def test_only_the_child_crash_scenario_spares_the_main_process():
+    for run in recording.load_all():
+        for event in run.events:
+            if event.kind == "worker_killed":
+                assert (event.detail == "only the child process") == (run.scenario == "child-crash"), run.case.name
+
+
 def test_checking_before_inserting_credits_eight_times_the_points():
     assert recording.load("postgres", "idempotent-consumer").outcome.details == {"points": 204}
     assert recording.load("postgres", "check-then-insert").outcome.details == {"points": 1_632}
