@@ -176,6 +176,25 @@ def test_a_browsing_student_is_called_to_the_vote_and_can_ask_for_help(open_page
     expect(speaker.locator("#lost-now")).to_have_text("1")
 
 
+def test_the_way_back_to_class_covers_nothing_that_a_student_works_with(open_page):
+    student = scan_qr_code(open_page, start_own_plan(open_page("/teach")))
+    student.goto("/redelivery")
+    banner, header = student.locator(".return-banner"), student.locator("header.site")
+    expect(banner).to_be_visible()
+
+    student.evaluate("scrollTo(0, 600)")
+    box = banner.bounding_box()
+    assert box["y"] == header.bounding_box()["height"]
+    assert student.evaluate("parseFloat(getComputedStyle(document.documentElement).scrollPaddingTop)") >= (
+        box["y"] + box["height"]
+    )
+
+    student.set_viewport_size({"width": 320, "height": 256})  # 400% zoom
+    student.evaluate("scrollTo(0, 600)")
+    expect(banner).not_to_be_in_viewport()
+    expect(header).not_to_be_in_viewport()
+
+
 def test_a_typed_show_of_hands_counts_when_the_clicker_closes_the_vote(open_page):
     speaker = start_own_plan(open_page("/teach"))
     for _ in range(3):
