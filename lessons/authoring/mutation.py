@@ -1,10 +1,9 @@
-"""Mutation testing for the chapter on testing: plant a bug in the reference code and see which tests notice.
+"""Mutation testing: plant a bug in the reference code and see which tests notice.
 
 Mutants are compiled into throwaway modules, so the real reference modules are never modified. Only code from this
 repository is run.
 """
 
-import importlib
 import re
 import traceback
 from collections.abc import Callable, Mapping
@@ -14,11 +13,9 @@ from pathlib import Path
 from types import ModuleType
 
 LESSONS = Path(__file__).parent.parent
-QUEUE_TESTS = "chapters/c09_testing/queue_tests.py"
-EXTRA_TESTS = "chapters/c09_testing/extra_tests.py"
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class Mutant:
     """A reference module with one small bug."""
 
@@ -26,7 +23,6 @@ class Mutant:
     title: str
     file: str  # relative to lessons/
     replacements: Mapping[str, str]  # original text -> buggy text
-    queue_class: str | None = None  # a class in `file` for the tests to use instead of JobQueue
 
     def original_source(self) -> str:
         return _read(self.file)
@@ -53,43 +49,18 @@ class Result:
 
 
 @cache
-def mutants() -> dict[str, Mutant]:
-    """Return all mutants by slug."""
-    # Imported late because that module imports Mutant from this one.
-    module = importlib.import_module("lessons.chapters.c09_testing.mutants")
-    return {mutant.slug: mutant for mutant in module.MUTANTS}
-
-
-@cache
 def list_tests(file: str) -> tuple[str, ...]:
     """Return the names of a file's test functions, in source order."""
     return tuple(re.findall(r"^def (test_\w+)", _read(file), re.MULTILINE))
 
 
 @cache  # the tests control time and randomness, so their results never change
-def run_tests(file: str, slug: str | None = None, *, with_bug: bool = True) -> tuple[Result, ...]:
-    """Run a test file against a mutant, or against the reference code if `slug` is None.
-
-    `with_bug=False` is the control run for a mutant: the same module and queue class, but without the bug.
-    Raises KeyError for an unknown slug.
-    """
+def run_tests(file: str, mutant: Mutant | None = None) -> tuple[Result, ...]:
+    """Run a test file against a mutant, or against the reference code. `file` is relative to lessons/."""
     tests = _load_module(file, _read(file))
-    if slug is not None:
-        mutant = mutants()[slug]
-        source = mutant.mutated_source() if with_bug else mutant.original_source()
-        _patch_imports(tests, mutant, _load_module(mutant.file, source))
+    if mutant is not None:
+        _patch_imports(tests, mutant, _load_module(mutant.file, mutant.mutated_source()))
     return tuple(_run_test(file, getattr(tests, name)) for name in list_tests(file))
-
-
-def failing_tests(slug: str) -> list[str]:
-    """Return the names of the queue tests that catch a mutant. The list is empty if the mutant survives."""
-    return [result.test for result in run_tests(QUEUE_TESTS, slug) if not result.passed]
-
-
-def try_extra_test(test: str, slug: str) -> tuple[Result, Result]:
-    """Return an extra test's results on the original code and on a mutant."""
-    index = list_tests(EXTRA_TESTS).index(test)
-    return run_tests(EXTRA_TESTS, slug, with_bug=False)[index], run_tests(EXTRA_TESTS, slug)[index]
 
 
 def _patch_imports(tests: ModuleType, mutant: Mutant, replacement: ModuleType) -> None:
@@ -99,8 +70,6 @@ def _patch_imports(tests: ModuleType, mutant: Mutant, replacement: ModuleType) -
     for name, value in list(namespace.items()):
         if getattr(value, "__module__", None) == real_module:
             namespace[name] = getattr(replacement, name)
-    if mutant.queue_class:
-        namespace["JobQueue"] = getattr(replacement, mutant.queue_class)
 
 
 def _run_test(file: str, test: Callable[[], None]) -> Result:

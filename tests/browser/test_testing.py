@@ -17,3 +17,9 @@ def test_learner_predicts_a_survivor_and_finds_the_missing_test(open_page, viola
 
     assert page.locator("#candidate-verdict").get_attribute("data-correct") == "true"
     assert violations(page) == []
+
+
+def test_whole_change_is_visible_on_a_phone(open_page):
+    diff = open_page("/testing?mutant=lease-late", viewport={"width": 390, "height": 844}).locator(".mutant-diff pre")
+
+    assert diff.evaluate("pre => pre.scrollWidth <= pre.clientWidth")

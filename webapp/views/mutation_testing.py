@@ -11,8 +11,9 @@ from flask import Blueprint, Response, jsonify, render_template, request
 from markupsafe import Markup
 
 from lessons.authoring import mutation, params
-from lessons.authoring.mutation import EXTRA_TESTS, QUEUE_TESTS, Result
+from lessons.authoring.mutation import Mutant, Result
 from lessons.catalog import contents, excerpts
+from lessons.chapters.c09_testing.mutants import EXTRA_TESTS, MUTANTS, QUEUE_TESTS, failing_tests, try_extra_test
 from webapp.content.navigation import chapter_context
 from webapp.http import sse
 from webapp.http.exceptions import BadRequestError
@@ -43,9 +44,9 @@ def page() -> str:
         "mutation_testing/index.html",
         **chapter_context(contents.chapter(CHAPTER)),
         **_results_context(mutation.run_tests(QUEUE_TESTS) if _flag("run") else ()),
-        **(_mutant_context(slug) if slug else {}),
+        **(_mutant_context(MUTANTS[slug]) if slug else {}),
         play=_flag("play"),
-        mutants=mutation.mutants(),
+        mutants=MUTANTS,
         matrix=_run_all_mutants() if _flag("matrix") else None,
     )
 
@@ -95,7 +96,7 @@ def _validate_page_query() -> None:
         "run": FLAG,
         "play": FLAG,
         "matrix": FLAG,
-        "mutant": tuple(mutation.mutants()),
+        "mutant": tuple(MUTANTS),
         "predicted": FLAG,
         "catches": mutation.list_tests(QUEUE_TESTS),
         "candidate": mutation.list_tests(EXTRA_TESTS),
@@ -108,8 +109,8 @@ def _validate_page_query() -> None:
 
 def _requested_results(**other_fields: tuple[str, ...]) -> tuple[Result, ...]:
     """Validate the query, and run the queue tests against the mutant that it names, if any."""
-    validate_query({"mutant": tuple(mutation.mutants()), **other_fields})
-    return mutation.run_tests(QUEUE_TESTS, request.args.get("mutant"))
+    validate_query({"mutant": tuple(MUTANTS), **other_fields})
+    return mutation.run_tests(QUEUE_TESTS, MUTANTS.get(request.args.get("mutant", "")))
 
 
 def _flag(name: str) -> bool:
@@ -120,31 +121,31 @@ def _results_context(results: Sequence[Result]) -> dict[str, Any]:
     return {"tests": _test_sources(QUEUE_TESTS), "results": results, "summary": _summarize(results)}
 
 
-def _mutant_context(slug: str) -> dict[str, Any]:
+def _mutant_context(mutant: Mutant) -> dict[str, Any]:
     """Return a mutant's diff and, once the learner has made a prediction, its results."""
     context: dict[str, Any] = {
-        "mutant": mutation.mutants()[slug],
-        "diff": _diff(slug),
+        "mutant": mutant,
+        "diff": _diff(mutant),
         "prediction": request.args.getlist("catches"),
     }
     candidate = request.args.get("candidate")
     if _flag("predicted") or candidate:
-        context["failing_tests"] = mutation.failing_tests(slug)
+        context["failing_tests"] = failing_tests(mutant)
         context["candidates"] = _test_sources(EXTRA_TESTS)
     if candidate:
         context["candidate"] = candidate
-        context["on_original"], context["on_mutant"] = mutation.try_extra_test(candidate, slug)
+        context["on_original"], context["on_mutant"] = try_extra_test(candidate, mutant)
     elif _flag("predicted"):
-        context["mutant_results"] = mutation.run_tests(QUEUE_TESTS, slug)
+        context["mutant_results"] = mutation.run_tests(QUEUE_TESTS, mutant)
     return context
 
 
 def _run_all_mutants() -> dict[str, list[str]]:
     """Return the tests that catch each mutant, by slug."""
     matrix = {}
-    for slug in mutation.mutants():
+    for slug, mutant in MUTANTS.items():
         yield_to_others()
-        matrix[slug] = mutation.failing_tests(slug)
+        matrix[slug] = failing_tests(mutant)
     return matrix
 
 
@@ -171,9 +172,8 @@ def _test_sources(file: str) -> dict[str, list[Markup]]:
 
 
 @cache
-def _diff(slug: str) -> list[list[DiffLine]]:
+def _diff(mutant: Mutant) -> list[list[DiffLine]]:
     """Return a mutant's changes as the hunks of a highlighted unified diff."""
-    mutant = mutation.mutants()[slug]
     original, mutated = mutant.original_source(), mutant.mutated_source()
     old, new = highlight.of_text(original), highlight.of_text(mutated)
     matcher = difflib.SequenceMatcher(None, original.splitlines(), mutated.splitlines(), autojunk=False)

@@ -66,24 +66,6 @@ def test_duplicate_is_ignored_after_the_ack():
     assert queue.pending == 0
 
 
-def test_stale_ack_does_not_remove_the_job():
-    queue, clock = make_queue()
-    queue.enqueue("send-receipt", {"order_id": 1})
-    stale_token = queue.claim().token
-    clock.advance(30_000)
-    queue.claim()
-
-    queue.ack(stale_token)
-
-    assert queue.pending == 1
-
-
-def test_half_a_millisecond_rounds_up():
-    backoff = equal_jitter(base_ms=1_001, cap_ms=4_000, random=lambda: 0)
-
-    assert backoff(1) == 501
-
-
 def test_jitter_can_halve_the_retry_delay():
     backoff = equal_jitter(base_ms=1_000, cap_ms=4_000, random=lambda: 0)
 
@@ -102,29 +84,3 @@ def test_retry_delay_starts_at_the_time_of_the_failure():
 
     clock.advance(1)
     assert queue.claim().attempts == 3
-
-
-def test_oldest_job_is_claimed_first():
-    queue, _ = make_queue()
-    ids = [queue.enqueue("send-receipt", {"order_id": order_id}) for order_id in (1, 2)]
-
-    assert [queue.claim().id, queue.claim().id] == ids
-
-
-def test_producer_cannot_modify_a_queued_payload():
-    queue, _ = make_queue()
-    payload = {"order_id": 1}
-    queue.enqueue("send-receipt", payload)
-
-    payload["order_id"] = 2
-
-    assert queue.claim().payload == {"order_id": 1}
-
-
-def test_dead_letter_records_the_error():
-    queue, _ = make_queue(max_attempts=1)
-    queue.enqueue("send-receipt", {"order_id": 1})
-
-    queue.fail(queue.claim().token, "503")
-
-    assert queue.dead[0].last_error == "503"

@@ -3,6 +3,7 @@ import re
 import pytest
 
 from lessons.authoring import mutation
+from lessons.chapters.c09_testing.mutants import MUTANTS, QUEUE_TESTS
 
 LEASE_TEST = "test_job_is_redelivered_when_its_lease_expires"
 PASSED = "test-badge is-good"
@@ -29,13 +30,13 @@ def test_results_appear_only_after_a_run(get_page):
 
 
 def test_text_report_lists_every_test(client):
-    expected = [f"queue_tests.py::{test} PASSED" for test in mutation.list_tests(mutation.QUEUE_TESTS)]
+    expected = [f"queue_tests.py::{test} PASSED" for test in mutation.list_tests(QUEUE_TESTS)]
     assert client.get("/testing/run.txt").text.splitlines() == [*expected, "5 passed"]
 
 
 def test_text_and_json_locate_a_failure(client):
-    report = client.get("/testing/run.txt?mutant=lease-early").text
-    data = client.get("/testing/run.json?mutant=lease-early").json
+    report = client.get("/testing/run.txt?mutant=counted-late").text
+    data = client.get("/testing/run.json?mutant=counted-late").json
     (failure,) = [test for test in data["tests"] if test["outcome"] == "failed"]
     assert (data["passed"], data["failed"], failure["test"]) == (4, 1, LEASE_TEST)
     assert f">   {failure['source']}\nE   AssertionError\nqueue_tests.py:{failure['line']}\n" in report
@@ -50,7 +51,7 @@ def test_stream_reveals_one_result_per_event_and_can_resume(client, headers, cou
 
 
 def test_mutant_shows_its_diff_without_revealing_the_result(get_page):
-    html = get_page("mutant=lease-zero")
+    html = get_page("mutant=lease-late")
     assert (html.count("is-removed"), html.count("is-added"), verdict(html, "verdict")) == (1, 1, None)
     assert 'id="missing-test"' not in html
 
@@ -83,7 +84,7 @@ def test_missing_test_must_pass_on_the_original_and_fail_on_the_mutant(get_page,
 
 def test_table_marks_the_survivors(get_page):
     rows = dict(re.findall(r'data-mutant="([\w-]+)"\s+data-survived="(\w+)"', get_page("matrix=1")))
-    assert list(rows) == list(mutation.mutants())
+    assert list(rows) == list(MUTANTS)
     assert (rows["ack-keeps"], rows["lease-late"]) == ("true", "false")
 
 
@@ -91,8 +92,8 @@ def test_table_marks_the_survivors(get_page):
     ("url", "field"),
     [
         ("/testing?mutant=unknown", "mutant"),
-        ("/testing?mutant=no-cap&catches=unknown", "catches"),
-        ("/testing?mutant=no-cap&candidate=make_queue", "candidate"),
+        ("/testing?mutant=no-jitter&catches=unknown", "catches"),
+        ("/testing?mutant=no-jitter&candidate=make_queue", "candidate"),
         ("/testing?predicted=1", "predicted"),
         ("/testing/run.json?color=red", "color"),
         ("/testing/stream?pace=-1", "pace"),
