@@ -23,6 +23,9 @@ A file is named `NNN_slug.md`. The number orders the causes, most common first, 
 The broken run shows the first symptom, and the cause is cross-referenced under the others. `stack` is a question in
 `queue_questions.md`. The two runs are either both playground URLs or both scenario URLs. For playground runs, an
 optional `show` line names a chart to draw instead of the diagram.
+
+Only `symptoms` and `keywords` are required. If no run really shows the cause, leave out both runs. Leave out `chapter`
+and `stack` if none is about it. Settings can be in any order, and are shown alphabetically.
 """
 
 import re
@@ -32,7 +35,8 @@ from urllib.parse import parse_qsl, urlsplit
 
 from lessons.catalog.excerpts import LESSONS
 
-REQUIRED_FIELDS = ("symptoms", "chapter", "stack", "broken", "fixed", "keywords")
+REQUIRED_FIELDS = ("symptoms", "keywords")
+OPTIONAL_FIELDS = ("chapter", "stack", "broken", "fixed", "show")
 SECTIONS = ("How to recognize it", "The fix", "What it costs", "Settings")
 INTRO = re.compile(r"# (?P<title>.+)\n\n(?P<summary>.+)\n\n(?P<fields>(?:\w+: .+\n?)+)")
 LINK = re.compile(r"\[(.+)\]\((/\S+)\)")
@@ -42,7 +46,7 @@ LINK = re.compile(r"\[(.+)\]\((/\S+)\)")
 class Symptom:
     """Something that people notice. `icon` is a Lucide name, and `keywords` are other ways to say it.
 
-    `also_check` is Markdown about causes that lie outside the simulation, and so have no page of their own.
+    `also_check` is Markdown about causes that are too simple to need a page of their own.
     """
 
     slug: str
@@ -67,9 +71,6 @@ SYMPTOMS = (
         "It's stuck, was killed or gave up before it finished.",
         "pause",
         "not running, not processed, not executed, stuck",
-        'After a deploy, an "unregistered task" or unknown class error means that the producer and the worker run '
-        "different versions. Deploy workers first, and keep accepting old payloads. If only delayed or recurring jobs "
-        "are missing, check that the scheduler process is running.",
     ),
     Symptom(
         "ran-late",
@@ -77,8 +78,7 @@ SYMPTOMS = (
         "It worked, but minutes or hours after it should have.",
         "clock",
         "delayed, slow to start, long wait",
-        'A job\'s due time means "not before", so a few seconds of delay is usually the polling interval. '
-        "If it's always off by whole hours, check the scheduler's time zone and daylight saving time.",
+        "If a job is always off by whole hours, check the scheduler's time zone and daylight saving time.",
     ),
     Symptom(
         "was-lost",
@@ -86,8 +86,6 @@ SYMPTOMS = (
         "It's gone, with no error and no result.",
         "eye-off",
         "missing, disappeared, vanished, dropped",
-        "If many jobs are gone at once, check that the [broker is durable](/production#choose-a-durable-broker). "
-        "Redis loses jobs when it restarts without persistence, or evicts keys under its `maxmemory-policy`. "
         "If each consumer gets only some of the messages, they share a queue and need [one each](/fan-out).",
     ),
     Symptom(
@@ -115,6 +113,40 @@ SYMPTOMS = (
 
 
 @dataclass(frozen=True)
+class Product:
+    """A queue system that readers can choose, to see its settings first.
+
+    `title` is its name in the causes' settings. `aliases` are other lowercase words that identify it in a search.
+    """
+
+    slug: str
+    title: str
+    aliases: tuple[str, ...] = ()
+
+
+PRODUCTS = {
+    product.slug: product
+    for product in (
+        Product("azure-service-bus", "Azure Service Bus", ("service bus", "servicebus")),
+        Product("bullmq", "BullMQ", ("bull",)),
+        Product("celery", "Celery", ("kombu",)),
+        Product("django-q2", "Django-Q2", ("django q", "djangoq", "qcluster")),
+        Product("google-pubsub", "Google Pub/Sub", ("pub sub", "pubsub")),
+        Product("hangfire", "Hangfire"),
+        Product("kafka", "Kafka"),
+        Product("laravel", "Laravel", ("artisan", "horizon", "illuminate")),
+        Product("nats-jetstream", "NATS JetStream", ("nats", "jetstream")),
+        Product("pg-boss", "pg-boss", ("pgboss",)),
+        Product("rabbitmq", "RabbitMQ", ("rabbit", "pika")),
+        Product("rq", "RQ"),
+        Product("sidekiq", "Sidekiq"),
+        Product("solid-queue", "Solid Queue", ("solidqueue",)),
+        Product("sqs", "SQS"),
+    )
+}
+
+
+@dataclass(frozen=True)
 class RunLink:
     """A titled link to a run in the playground or in a chapter."""
 
@@ -132,7 +164,10 @@ class RunLink:
 
 @dataclass(frozen=True)
 class Cause:
-    """One cause. `signs`, `fix` and `cost` are Markdown, and `settings` pairs a product's name with Markdown."""
+    """One cause. `signs`, `fix` and `cost` are Markdown, and `settings` pairs a product's name with Markdown.
+
+    `broken` and `fixed` are both None if no run shows the cause. `chapter_url` and `stack_question` may be empty.
+    """
 
     slug: str
     title: str
@@ -140,8 +175,8 @@ class Cause:
     symptoms: tuple[Symptom, ...]
     chapter_url: str
     stack_question: str
-    broken: RunLink
-    fixed: RunLink
+    broken: RunLink | None
+    fixed: RunLink | None
     show: str
     keywords: str
     signs: str
@@ -156,6 +191,10 @@ class Cause:
     @property
     def chapter_slug(self) -> str:
         return urlsplit(self.chapter_url).path.split("/")[1]
+
+    def setting_in(self, product: Product | None) -> str:
+        """Return the Markdown about this product's setting, or "" if there is none."""
+        return dict(self.settings).get(product.title, "") if product else ""
 
 
 @cache
@@ -187,22 +226,23 @@ def parse_cause(slug: str, text: str) -> Cause:
     if not intro:
         raise ValueError(f"{slug} must start with a title, a one-line summary and 'name: value' lines")
     fields = dict(line.split(": ", 1) for line in intro["fields"].splitlines())
-    if fields.keys() - {"show"} != set(REQUIRED_FIELDS):
-        raise ValueError(f"{slug} must have these fields, and optionally 'show': {', '.join(REQUIRED_FIELDS)}")
+    if fields.keys() - set(OPTIONAL_FIELDS) != set(REQUIRED_FIELDS):
+        required, optional = ", ".join(REQUIRED_FIELDS), ", ".join(OPTIONAL_FIELDS)
+        raise ValueError(f"{slug} must have these fields: {required}. It may also have: {optional}")
     if tuple(parts[::2]) != SECTIONS:
         raise ValueError(f"{slug} must have these sections, in order: {', '.join(SECTIONS)}")
 
     signs, fix, cost, settings = parts[1::2]
-    broken, fixed = _parse_run(slug, fields["broken"]), _parse_run(slug, fields["fixed"])
-    if broken.in_playground != fixed.in_playground:
+    broken, fixed = (_parse_run(slug, fields[name]) if name in fields else None for name in ("broken", "fixed"))
+    if (broken and broken.in_playground) != (fixed and fixed.in_playground):
         raise ValueError(f"{slug}: the runs must be two playground URLs or two scenario URLs")
     return Cause(
         slug=slug,
         title=intro["title"],
         summary=intro["summary"],
         symptoms=_parse_symptoms(slug, fields["symptoms"]),
-        chapter_url=fields["chapter"],
-        stack_question=fields["stack"],
+        chapter_url=fields.get("chapter", ""),
+        stack_question=fields.get("stack", ""),
         broken=broken,
         fixed=fixed,
         show=fields.get("show", "diagram"),
@@ -210,7 +250,7 @@ def parse_cause(slug: str, text: str) -> Cause:
         signs=signs,
         fix=fix,
         cost=cost,
-        settings=tuple(_parse_setting(slug, line) for line in settings.splitlines()),
+        settings=_parse_settings(slug, settings),
     )
 
 
@@ -220,10 +260,16 @@ def _parse_run(slug: str, text: str) -> RunLink:
     raise ValueError(f"{slug}: a run must be a link such as [Title](/playground?jobs=3), not {text}")
 
 
-def _parse_setting(slug: str, line: str) -> tuple[str, str]:
-    if setting := re.fullmatch(r"- (.+?): (.+)", line):
-        return setting[1], setting[2]
-    raise ValueError(f"{slug}: each setting must be one line such as '- Product: text', not {line}")
+def _parse_settings(slug: str, text: str) -> tuple[tuple[str, str], ...]:
+    settings: dict[str, str] = {}
+    for line in text.splitlines():
+        setting = re.fullmatch(r"- (.+?): (.+)", line)
+        if not setting:
+            raise ValueError(f"{slug}: each setting must be one line such as '- Product: text', not {line}")
+        if setting[1] in settings:
+            raise ValueError(f"{slug}: {setting[1]} is listed twice in the settings")
+        settings[setting[1]] = setting[2]
+    return tuple(sorted(settings.items(), key=lambda setting: setting[0].lower()))
 
 
 def _parse_symptoms(slug: str, text: str) -> tuple[Symptom, ...]:

@@ -1,7 +1,8 @@
 """The site search. It accepts a word, a setting's name, a whole sentence or a pasted error message.
 
 A document doesn't have to contain every word. It ranks higher for rare words, and for words in the query's order.
-Causes also rank higher if the query names their symptom.
+Causes also rank higher if the query names their symptom. They are listed apart from the rest of the site, and the
+group with the best hit comes first.
 """
 
 import re
@@ -12,24 +13,29 @@ from itertools import pairwise
 
 from markupsafe import Markup, escape
 
+from lessons.catalog.causes import PRODUCTS, Product
 from webapp.content.search_documents import Document, Kind, collect_documents
 from webapp.db.text_index import MATCH_END, MATCH_START, TextIndex
 from webapp.util.cache import cached
 
 MAX_QUERY_LENGTH = 4_000
 MAX_WORDS = 48
+MAX_PHRASES = 200
 MAX_WORDS_TO_CORRECT = 4  # In a longer query, an unknown word is more likely a name than a typo.
 MAX_WORD_LENGTH = 40
-MAX_RESULTS = 15
-MAX_RESULTS_PER_KIND = 6
+MAX_RESULTS_PER_GROUP = 7
+MAX_RESULTS_PER_KIND = 5
 MIN_SHARE_OF_BEST_SCORE = 0.2
 
 EXACT_TITLE_BOOST = 2
 NAMED_SYMPTOM_BOOST = 1.6
+SETTING_WEIGHT = 0.5  # A setting is one sentence, so any match in it scores high.
 
 WORD = re.compile(r"[^\W_]+")
 MATCH = re.compile(f"{MATCH_START}(.*?){MATCH_END}")
-CAMEL_CASE_BOUNDARY = re.compile(r"(?<=[a-z])(?=[A-Z])")
+CAMEL_CASE_BOUNDARY = re.compile(r"(?<=[a-z])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z]{2})")
+EXCEPTION_NAME = re.compile(r"(\w+)(?:Error|Exception)")
+EXCEPTION_NAMESPACE = re.compile(r"\b(?:\w{1,40}(?:\.|::|\\)){1,10}(?=\w{0,60}(?:Error|Exception)\b)")
 STOP_WORDS = frozenset(
     WORD.findall(
         """a about am an and any are as at be been being but by can could did do does doesn don for from get gets
@@ -57,18 +63,45 @@ SYMPTOM_PATTERNS = {
 
 @dataclass(frozen=True)
 class Hit:
-    """A matching document, and a passage of it as HTML with the matches in <mark> elements."""
+    """A matching document, and a passage of it as HTML with the matches in <mark> elements.
+
+    For a cause, `setting` is the HTML of the product's setting that the query asks about, if there is one.
+    """
 
     document: Document
+    url: str
     snippet: Markup
+    setting: Markup | None = None
+
+
+@dataclass(frozen=True)
+class Group:
+    """The possible causes, or the hits from the rest of the site, best first."""
+
+    has_causes: bool
+    hits: list[Hit]
 
 
 @dataclass(frozen=True)
 class Results:
-    """The hits, best first. `corrected` is the query that was used instead, if it seemed to have a typo."""
+    """The groups that have hits, led by the one with the best hit.
 
-    hits: list[Hit]
+    `corrected` is the query that was used instead, if it seemed to have a typo. `product` is the one that it names.
+    """
+
+    groups: list[Group]
     corrected: str = ""
+    product: Product | None = None
+
+
+@dataclass(frozen=True)
+class Query:
+    """A query as lowercase `words`, the `phrases` to look up, and the product that it names."""
+
+    words: list[str]
+    phrases: list[str]
+    product: Product | None
+    is_corrected: bool
 
 
 class SiteSearch:
@@ -76,27 +109,77 @@ class SiteSearch:
 
     def __init__(self, documents: list[Document]) -> None:
         self._documents = documents
-        rows = [
-            (document.title, f"{document.keywords} {_spell_out_identifiers(document.body)}", document.body)
-            for document in documents
-        ]
+        rows = [_to_row(document.title, document.keywords, document.body) for document in documents]
         self._index = TextIndex(rows)
-        self._vocabulary = sorted({word for row in rows for word in _split_words(" ".join(row))})
+        # Ranking favors short documents, so in one index a cause would sink with every product that it covers.
+        self._settings = [
+            (position, product, f"{product}: {text}")
+            for position, document in enumerate(documents)
+            for product, text in document.settings
+        ]
+        setting_rows = [_to_row("", "", text) for _, _, text in self._settings]
+        self._settings_index = TextIndex(setting_rows)
+        self._vocabulary = sorted({word for row in rows + setting_rows for word in _split_words(" ".join(row))})
 
-    def search(self, query: str) -> Results:
+    def search(self, text: str) -> Results:
         """Return the best matches for any text. The work is bounded, however long the text is."""
-        typed = _split_words(query)
-        if len(typed) > MAX_WORDS:  # A stack trace has its error message at the start or at the end.
-            typed = typed[: MAX_WORDS // 2] + typed[-MAX_WORDS // 2 :]
-        words = [self._correct(word) for word in typed] if len(typed) <= MAX_WORDS_TO_CORRECT else typed
-        is_known_identifier = "_" in query and query.isidentifier() and self._index.score([" ".join(words)])
-        phrases = [" ".join(words)] if is_known_identifier else _to_phrases(words)
-        hits = [self._to_hit(position, phrases, words) for position in self._rank(phrases, words)]
-        return Results(hits, " ".join(words) if words != typed else "")
+        query = self._parse(text)
+        setting_scores = self._settings_index.score(query.phrases)
+        settings = self._best_settings(setting_scores, query.product)
+        scores = self._index.score(query.phrases)
+        for position, row in settings.items():
+            scores[position] = scores.get(position, 0) + SETTING_WEIGHT * setting_scores[row]
 
-    def _rank(self, phrases: list[str], words: list[str]) -> list[int]:
+        groups: dict[bool, list[Hit]] = {}
+        for position in self._rank(scores, query.words):
+            hits = groups.setdefault(self._documents[position].kind in ("Cause", "Symptom"), [])
+            if len(hits) < MAX_RESULTS_PER_GROUP:
+                hits.append(self._to_hit(position, settings.get(position), query))
+        corrected = " ".join(query.words) if query.is_corrected else ""
+        return Results([Group(*group) for group in groups.items()], corrected, query.product)
+
+    def _parse(self, text: str) -> Query:
+        names = WORD.findall(EXCEPTION_NAMESPACE.sub("", text))
+        if len(names) > MAX_WORDS:  # A stack trace has its error message at the start or at the end.
+            names = names[: MAX_WORDS // 2] + names[-MAX_WORDS // 2 :]
+        names = [name[:MAX_WORD_LENGTH] for name in names]
+        typed = [name.lower() for name in names]
+        words = [self._correct(name) for name in names] if len(names) <= MAX_WORDS_TO_CORRECT else typed
+        product = _named_product([*words, *_split_words(text)])
+
+        if "_" in text and text.isidentifier() and self._is_known(" ".join(words)):
+            phrases = [" ".join(words)]
+        else:
+            phrases = _to_phrases(words)
+            for name in names:
+                phrases += _to_phrases(self._split_name(name))
+            if product and _to_phrase(product.title) not in " ".join(words):
+                phrases.append(_to_phrase(product.title))
+        return Query(words, list(dict.fromkeys(phrases))[:MAX_PHRASES], product, words != typed)
+
+    def _split_name(self, name: str) -> list[str]:
+        """Return the words in an exception's name or in an unknown camel-case name, and nothing for other words.
+
+        Libraries name the same failure differently, such as CommitFailedError and CommitFailedException.
+        """
+        if exception := EXCEPTION_NAME.fullmatch(name):
+            return _split_words(CAMEL_CASE_BOUNDARY.sub(" ", exception[1]))
+        if CAMEL_CASE_BOUNDARY.search(name) and not self._is_known(name):
+            return _split_words(CAMEL_CASE_BOUNDARY.sub(" ", name))
+        return []
+
+    def _best_settings(self, scores: dict[int, float], product: Product | None) -> dict[int, int]:
+        """Map each cause's position to the row of its best matching setting. Only the named product's count."""
+        best: dict[int, int] = {}
+        for row in sorted(scores, key=scores.__getitem__, reverse=True):
+            position, name, _ = self._settings[row]
+            if not product or name == product.title:
+                best.setdefault(position, row)
+        return best
+
+    def _rank(self, matches: dict[int, float], words: list[str]) -> list[int]:
         """Return the positions of the documents to show, leaving out weak matches and long runs of one kind."""
-        scores = self._index.score(phrases)
+        scores = dict(matches)
         symptoms = _named_symptoms(words)
         for position in scores:
             document = self._documents[position]
@@ -114,18 +197,26 @@ class SiteSearch:
             seen[kind] += 1
             if scores[position] >= cutoff and seen[kind] <= MAX_RESULTS_PER_KIND:
                 ranked.append(position)
-        return ranked[:MAX_RESULTS]
+        return ranked
 
-    def _to_hit(self, position: int, phrases: list[str], words: list[str]) -> Hit:
-        document, snippet = self._documents[position], self._index.snippet(position, phrases)
-        matched = _split_words(" ".join(MATCH.findall(snippet)))
-        if document.summary and len(set(matched)) < len(_drop_stop_words(words)):
-            return Hit(document, escape(document.summary))
-        return Hit(document, _highlight(snippet))
+    def _to_hit(self, position: int, setting_row: int | None, query: Query) -> Hit:
+        document, passage = self._documents[position], self._index.snippet(position, query.phrases)
+        if document.summary and not _has_every_word(passage, query.words):
+            passage = document.summary
+        url = f"{document.url}?with={query.product.slug}" if query.product and document.settings else document.url
+        setting = "" if setting_row is None else self._settings_index.highlight(setting_row, query.phrases)
+        is_relevant = setting and (query.product or _has_every_word(setting, query.words))
+        return Hit(document, url, _highlight(passage), _highlight(setting) if is_relevant else None)
 
-    def _correct(self, word: str) -> str:
-        """Return the word itself if it's in the index, or else a known word that completes or resembles it."""
-        if not word.isalpha() or len(word) < 4 or word in STOP_WORDS or self._index.score([word]):
+    def _is_known(self, phrase: str) -> bool:
+        return bool(self._index.score([phrase]) or self._settings_index.score([phrase]))
+
+    def _correct(self, name: str) -> str:
+        """Return a word in lowercase if it's known or is a name from code, or else a known word that resembles it."""
+        word = name.lower()
+        if not word.isalpha() or len(word) < 4 or word in STOP_WORDS or self._is_known(word):
+            return word
+        if CAMEL_CASE_BOUNDARY.search(name) or _named_product([word]):
             return word
         candidates = [known for known in self._vocabulary if known[0] == word[0]]
         completions = [known for known in candidates if known.startswith(word)]
@@ -140,6 +231,26 @@ def site_search() -> SiteSearch:
 
 def _split_words(text: str) -> list[str]:
     return [word[:MAX_WORD_LENGTH] for word in WORD.findall(text.lower())]
+
+
+def _to_phrase(text: str) -> str:
+    return " ".join(_split_words(text))
+
+
+def _to_row(title: str, keywords: str, body: str) -> tuple[str, str, str]:
+    return title, f"{keywords} {_spell_out_identifiers(f'{keywords} {body}')}", body
+
+
+def _has_every_word(snippet: str, words: list[str]) -> bool:
+    matched = _split_words(" ".join(MATCH.findall(snippet)))
+    return len(set(matched)) >= len(_drop_stop_words(words))
+
+
+def _named_product(words: list[str]) -> Product | None:
+    """Return the first product that the words name. In "Celery on SQS", that's the one with the settings."""
+    names = {name: each for each in PRODUCTS.values() for name in (_to_phrase(each.title), *each.aliases)}
+    found = re.search(rf"\b(?:{'|'.join(names)})\b", " ".join(words))
+    return names[found[0]] if found else None
 
 
 def _named_symptoms(words: list[str]) -> set[str]:

@@ -21,7 +21,7 @@ class Document:
     """A page or a section. `parent` names where it belongs, and `keywords` are searched but never shown.
 
     `summary` is shown when no passage of the body fits the query. `boost` multiplies the document's score.
-    `symptoms` are the slugs of the symptoms that it's about.
+    `symptoms` are the slugs of the symptoms that it's about. `settings` pairs a product's name with its text.
     """
 
     kind: Kind
@@ -33,6 +33,7 @@ class Document:
     summary: str = ""
     boost: float = 1
     symptoms: tuple[str, ...] = ()
+    settings: tuple[tuple[str, str], ...] = ()
 
 
 PAGES = (
@@ -74,17 +75,17 @@ def _troubleshooting() -> Iterator[Document]:
                 symptoms=slugs,
             )
         for rank, cause in enumerate(found):
-            settings = [f"{product}: {text}" for product, text in cause.settings]
             yield Document(
                 "Cause",
                 cause.url,
                 cause.title,
-                body=_plain_text("\n\n".join([cause.summary, cause.signs, cause.fix, cause.cost, *settings])),
+                body=_plain_text("\n\n".join([cause.summary, cause.signs, cause.fix, cause.cost])),
                 parent=symptom.title,
                 keywords=f"{cause.keywords}, {symptom.title}, {symptom.keywords}",
                 summary=cause.summary,
                 boost=CAUSE_BOOST * CAUSE_DECAY**rank,
                 symptoms=tuple(each.slug for each in cause.symptoms),
+                settings=tuple((product, _plain_text(text)) for product, text in cause.settings),
             )
 
 

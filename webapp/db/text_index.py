@@ -41,6 +41,13 @@ class TextIndex:
             ).fetchone()
         return str(row[0]) if row else ""
 
+    def highlight(self, position: int, phrases: Sequence[str]) -> str:
+        """Return the whole body of a matching document, with the matches marked as in a snippet."""
+        query = "SELECT highlight(pages, 2, ?, ?) FROM pages WHERE pages MATCH ? AND rowid = ?"
+        with self._lock:
+            row = self._db.execute(query, (MATCH_START, MATCH_END, _any_of(phrases), position)).fetchone()
+        return str(row[0]) if row else ""
+
 
 def _any_of(phrases: Sequence[str]) -> str:
     return " OR ".join('"{}"'.format(phrase.replace('"', '""')) for phrase in phrases) or '""'

@@ -202,7 +202,11 @@ NOT_DIAGNOSED = {"backoff-too-long", "no-backoff", "permanent-errors-retried"}
 
 @pytest.mark.parametrize(
     "cause",
-    [cause for cause in causes.causes() if cause.broken.in_playground and cause.slug not in NOT_DIAGNOSED],
+    [
+        cause
+        for cause in causes.causes()
+        if cause.broken and cause.broken.in_playground and cause.slug not in NOT_DIAGNOSED
+    ],
     ids=lambda cause: cause.slug,
 )
 def test_a_causes_broken_run_links_back_to_it(cause):

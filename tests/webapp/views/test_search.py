@@ -5,6 +5,7 @@ from urllib.parse import urldefrag
 import pytest
 from bs4 import BeautifulSoup
 
+from lessons.catalog.causes import PRODUCTS
 from webapp.content.search import MAX_QUERY_LENGTH, SiteSearch, site_search
 from webapp.content.search_documents import Document, collect_documents
 
@@ -15,8 +16,12 @@ def search(client, query):
     return BeautifulSoup(response.text, "html.parser").main
 
 
+def hits(query):
+    return [hit for group in site_search().search(query).groups for hit in group.hits]
+
+
 def top_urls(query):
-    return [hit.document.url for hit in site_search().search(query).hits[:3]]
+    return [hit.document.url for hit in hits(query)[:3]]
 
 
 @pytest.mark.parametrize(
@@ -62,7 +67,56 @@ def test_the_title_of_a_real_bug_report_finds_its_cause(title, cause):
 
 
 def test_a_setting_name_is_not_split_into_its_words():
-    assert [hit.snippet for hit in site_search().search("acks_late").hits if "acks_late" not in hit.snippet] == []
+    assert [hit.url for hit in hits("acks_late") if "acks_late" not in f"{hit.snippet} {hit.setting}"] == []
+
+
+@pytest.mark.parametrize(
+    ("error", "cause"),
+    [
+        ("CommitFailedError", "lease-too-short"),
+        ("kafka.errors.MessageSizeTooLargeError", "message-rejected"),
+        ("RecordIsTooLarge", "message-rejected"),
+        ("org.apache.tomcat.jdbc.pool.PoolExhaustedException", "pool-too-small"),
+        ("UnregisteredTaskError", "unknown-task"),
+    ],
+)
+def test_an_exception_that_no_page_names_is_found_by_its_words(error, cause):
+    assert error.rpartition(".")[2] not in repr(collect_documents())
+    assert f"/troubleshoot/{cause}" in top_urls(error)
+
+
+@pytest.mark.parametrize(
+    ("query", "headings"),
+    [
+        ("long task runs twice", ["Possible causes", "Lessons and reference"]),
+        ("What is a dead-letter queue?", ["Lessons and reference", "Possible causes"]),
+    ],
+)
+def test_causes_have_their_own_group_and_the_best_hit_leads(client, query, headings):
+    groups = {group.h2.text: group for group in search(client, query).select(".hit-groups section")}
+    assert list(groups) == headings
+    for heading, group in groups.items():
+        assert {a["href"].startswith("/troubleshoot") for a in group.select("a")} == {heading == "Possible causes"}
+
+
+@pytest.mark.parametrize("product", PRODUCTS.values(), ids=lambda product: product.slug)
+def test_every_name_of_a_product_leads_to_its_settings(client, product):
+    for name in (product.title, *product.aliases):
+        assert search(client, name).find(href=f"/troubleshoot?with={product.slug}"), name
+
+
+def test_a_query_that_names_a_product_shows_that_products_setting(client):
+    page = search(client, r"Illuminate\Queue\MaxAttemptsExceededException")
+    assert page.find(href="/troubleshoot?with=laravel")
+    assert page.select_one(".hits a")["href"] == "/troubleshoot/lease-too-short?with=laravel"
+    assert page.select_one(".hits .own-setting").text.startswith("Laravel: Set retry_after")
+
+
+def test_a_cause_does_not_sink_for_covering_more_products():
+    settings = tuple((f"Product {n}", "Raise the timeout.") for n in range(20))
+    short = Document("Cause", "/short", "Title", "The lease expires while the worker is busy.")
+    covered = Document("Cause", "/covered", "Title", "The lease expires.", settings=settings)
+    assert SiteSearch([short, covered]).search("lease").groups[0].hits[0].url == "/covered"
 
 
 def test_the_error_at_the_end_of_a_long_traceback_is_found():
@@ -72,14 +126,14 @@ def test_the_error_at_the_end_of_a_long_traceback_is_found():
 
 
 def test_matches_are_marked_and_the_text_around_them_is_escaped():
-    (hit,) = SiteSearch([Document("Page", "/", "Title", "<b>leases</b> expire")]).search("lease").hits
+    (hit,) = SiteSearch([Document("Page", "/", "Title", "<b>leases</b> expire")]).search("lease").groups[0].hits
     assert hit.snippet == "&lt;b&gt;<mark>leases</mark>&lt;/b&gt; expire"
 
 
 @pytest.mark.parametrize(
     "query",
     ['"', "a AND", "NEAR(a b", "title:*", "\0", "ǅ\u0301 💥 队列", "'; DROP TABLE pages; --", '"><script>x</script>',
-     "the " * 999, "x" * MAX_QUERY_LENGTH],
+     "the " * 999, "x" * MAX_QUERY_LENGTH, "aBc" * 999, "a." * 1999, "Error"],
     ids=lambda query: ascii(query[:12]),
 )  # fmt: skip
 def test_any_text_is_searched_as_plain_words(client, query):

@@ -17,9 +17,39 @@ def links(element):
     return [a["href"] for a in element.select("a[href]")]
 
 
-@pytest.mark.parametrize("cause", causes.causes(), ids=lambda cause: cause.slug)
+@pytest.mark.parametrize("cause", [cause for cause in causes.causes() if cause.broken], ids=lambda cause: cause.slug)
 def test_the_broken_run_shows_the_symptom_and_the_fixed_run_does_not(soup, cause):
     assert [pill["data-status"] for pill in soup(cause.url).select(".sides .pill")] == ["bad", "good"]
+
+
+def test_a_cause_without_a_run_does_not_offer_one(soup):
+    page = soup("/troubleshoot/broker-lost-data").main
+    assert "appendonly" in page.text
+    assert page.select(".sides, .run-links") == []
+
+
+def test_products_are_listed_alphabetically(soup):
+    names = [name.text for name in soup("/troubleshoot/lease-too-short").select(".setting-names dt")]
+    assert names[:3] == ["Azure Service Bus", "Celery", "Django-Q2"]
+    assert names.index("pg-boss") < names.index("SQS")
+
+
+def test_a_chosen_product_stays_first_from_the_list_to_the_cause(soup):
+    first = soup("/troubleshoot?with=laravel").select_one(".causes li")
+    assert "retry_after" in first.text
+    names = [name.text for name in soup(first.a["href"]).select(".setting-names dt")]
+    assert (names[0], names.count("Laravel")) == ("Laravel", 1)
+
+
+def test_a_cause_says_when_it_has_no_setting_for_the_chosen_product(soup):
+    assert "no setting for Kafka" in soup("/troubleshoot/slow-polling?with=kafka").text
+
+
+@pytest.mark.parametrize("path", ["/troubleshoot", "/troubleshoot/early-ack"])
+def test_an_unknown_product_is_rejected_with_the_known_ones(client, path):
+    response = client.get(f"{path}?with=gremlin")
+    assert response.status_code == 400
+    assert "laravel" in response.text
 
 
 def test_every_cause_is_two_clicks_from_the_start_page(soup):
