@@ -125,6 +125,9 @@ class SiteSearch:
         """Return the best matches for any text. The work is bounded, however long the text is."""
         query = self._parse(text)
         setting_scores = self._settings_index.score(query.phrases)
+        if query.product and " ".join(query.words) in _names_of(query.product):
+            # Every setting matches a product's name equally well, so let the most common causes lead.
+            setting_scores = dict.fromkeys(sorted(setting_scores), max(setting_scores.values(), default=0))
         settings = self._best_settings(setting_scores, query.product)
         scores = self._index.score(query.phrases)
         for position, row in settings.items():
@@ -246,9 +249,13 @@ def _has_every_word(snippet: str, words: list[str]) -> bool:
     return len(set(matched)) >= len(_drop_stop_words(words))
 
 
+def _names_of(product: Product) -> tuple[str, ...]:
+    return _to_phrase(product.title), *product.aliases
+
+
 def _named_product(words: list[str]) -> Product | None:
     """Return the first product that the words name. In "Celery on SQS", that's the one with the settings."""
-    names = {name: each for each in PRODUCTS.values() for name in (_to_phrase(each.title), *each.aliases)}
+    names = {name: each for each in PRODUCTS.values() for name in _names_of(each)}
     found = re.search(rf"\b(?:{'|'.join(names)})\b", " ".join(words))
     return names[found[0]] if found else None
 

@@ -60,6 +60,12 @@ def test_the_page_that_people_mean_is_in_the_top_three(query, url):
         ("Active jobs move back to waiting while worker still running", "blocked-heartbeat"),
         ("Record not found even if not in a transaction", "replica-lag"),
         ("Issue with SQS receive count", "dead-lettered-unstarted"),
+        ("Lost tasks in a redis broker", "broker-lost-data"),
+        ("Risk acceptance handler not registered with celery", "unknown-task"),
+        ("Use same workers number as connections in pool", "pool-too-small"),
+        ("missed scheduled jobs on deploy", "scheduler-restarts"),
+        ("Scheduled jobs perform late", "slow-polling"),
+        ("Add explicit schedule catch-up policies for missed runs", "missed-ticks-replayed"),
     ],
 )
 def test_the_title_of_a_real_bug_report_finds_its_cause(title, cause):
@@ -103,6 +109,10 @@ def test_causes_have_their_own_group_and_the_best_hit_leads(client, query, headi
 def test_every_name_of_a_product_leads_to_its_settings(client, product):
     for name in (product.title, *product.aliases):
         assert search(client, name).find(href=f"/troubleshoot?with={product.slug}"), name
+
+
+def test_a_products_name_alone_lists_the_most_common_causes_first():
+    assert top_urls("Laravel")[:2] == ["/troubleshoot/lease-too-short", "/troubleshoot/wrong-queue"]
 
 
 def test_a_query_that_names_a_product_shows_that_products_setting(client):
