@@ -27,7 +27,6 @@ MAX_RESULTS_PER_GROUP = 7
 MAX_RESULTS_PER_KIND = 5
 MIN_SHARE_OF_BEST_SCORE = 0.2
 
-EXACT_TITLE_BOOST = 2
 NAMED_SYMPTOM_BOOST = 1.6
 SETTING_WEIGHT = 0.5  # A setting is one sentence, so any match in it scores high.
 
@@ -181,24 +180,28 @@ class SiteSearch:
         return best
 
     def _rank(self, matches: dict[int, float], words: list[str]) -> list[int]:
-        """Return the positions of the documents to show, leaving out weak matches and long runs of one kind."""
+        """Return the positions of the documents to show, leaving out weak matches and long runs of one kind.
+
+        A document whose title is the query comes first, so that looking up a term leads with its definition.
+        """
         scores = dict(matches)
         symptoms = _named_symptoms(words)
+        exact_titles = set()
         for position in scores:
             document = self._documents[position]
             scores[position] *= document.boost
             if symptoms.intersection(document.symptoms):
                 scores[position] *= NAMED_SYMPTOM_BOOST
             if _drop_stop_words(_split_words(document.title)) == _drop_stop_words(words):
-                scores[position] *= EXACT_TITLE_BOOST
+                exact_titles.add(position)
 
         cutoff = MIN_SHARE_OF_BEST_SCORE * max(scores.values(), default=0)
         seen: Counter[Kind] = Counter()
         ranked = []
-        for position in sorted(scores, key=scores.__getitem__, reverse=True):
+        for position in sorted(scores, key=lambda each: (each in exact_titles, scores[each]), reverse=True):
             kind = self._documents[position].kind
             seen[kind] += 1
-            if scores[position] >= cutoff and seen[kind] <= MAX_RESULTS_PER_KIND:
+            if (position in exact_titles or scores[position] >= cutoff) and seen[kind] <= MAX_RESULTS_PER_KIND:
                 ranked.append(position)
         return ranked
 

@@ -72,6 +72,11 @@ def test_the_title_of_a_real_bug_report_finds_its_cause(title, cause):
     assert f"/troubleshoot/{cause}" in top_urls(title)
 
 
+def test_every_glossary_term_finds_its_definition():
+    terms = [document for document in collect_documents() if document.kind == "Glossary"]
+    assert [term.title for term in terms if term.url not in top_urls(term.title)] == []
+
+
 def test_a_setting_name_is_not_split_into_its_words():
     assert [hit.url for hit in hits("acks_late") if "acks_late" not in f"{hit.snippet} {hit.setting}"] == []
 
