@@ -5,6 +5,9 @@ from collections.abc import Sequence
 from lessons.authoring.predictions import Prediction
 from lessons.catalog import contents, exercises
 
+RETIRED_EXERCISES = ("refuse-a-stale-ack", "renew-a-lease", "replay-dead-letters")
+"""Exercises that have left the lesson, but that an exported progress file may still mention."""
+
 
 def chapter_titles() -> dict[str, str]:
     """Return the chapter titles by slug, in reading order."""

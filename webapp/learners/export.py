@@ -54,9 +54,12 @@ def parse_export(content: bytes) -> Progress:
     root = _Object(data)
     root.integer("version", FORMAT_VERSION, FORMAT_VERSION)
     has_place = data.get("place") is not None
+    exercises = [
+        item for item in root.objects("exercises") if item.data.get("name") not in curriculum.RETIRED_EXERCISES
+    ]
     return Progress(
         chapters=_parse_completions(root.objects("chapters"), curriculum.chapter_titles()),
-        exercises=_parse_completions(root.objects("exercises"), curriculum.exercise_titles()),
+        exercises=_parse_completions(exercises, curriculum.exercise_titles()),
         goals=_parse_completions(root.objects("goals"), curriculum.goal_titles()),
         predictions=_parse_predictions(root.objects("predictions")),
         attempts=tuple(_parse_attempt(item) for item in root.objects("quiz")),

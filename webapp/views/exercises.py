@@ -9,6 +9,7 @@ from flask import Blueprint, render_template, request
 
 from lessons.authoring import params
 from lessons.catalog import contents, exercises
+from lessons.catalog.contents import Chapter
 from lessons.catalog.exercises import UNANSWERED, Exercise, Feedback
 from webapp.content import markdown
 from webapp.content.navigation import chapter_context
@@ -44,13 +45,18 @@ def exercise(name: str) -> str:
     return render_template("exercises/exercise.html", **_page_context(exercise, feedback))
 
 
+def _next_chapter(exercise: Exercise) -> Chapter | None:
+    """Return the chapter after the first one that links to an exercise."""
+    linking = (chapter for chapter in contents.chapters() if f"(/practice/{exercise.slug})" in chapter.text)
+    return next((contents.neighbors(chapter)[1] for chapter in linking), None)
+
+
 def _page_context(exercise: Exercise, feedback: list[Feedback]) -> dict[str, Any]:
-    all_exercises = exercises.exercises()
     form = exercise.form
     return {
         "exercise": exercise,
-        "exercise_count": len(all_exercises),
-        "next_exercise": all_exercises[exercise.number] if exercise.number < len(all_exercises) else None,
+        "exercise_count": len(exercises.exercises()),
+        "following": _next_chapter(exercise),
         "task": markdown.render(exercise.task, exercise.folder),
         "hints": [markdown.render(hint, exercise.folder) for hint in exercise.hints],
         "explanation": markdown.render(exercise.explanation, exercise.folder),

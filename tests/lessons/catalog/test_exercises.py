@@ -37,23 +37,6 @@ MISTAKES = {
         "no error recorded": ('job.last_error = "lease expired"', "pass", 6),
         "dictionary changed while iterating": ("list(self.jobs.values())", "self.jobs.values()", 7),
     },
-    "refuse-a-stale-ack": {
-        "job ID as token": ("{job.id}#{self.claims}", "{job.id}", 5),
-        "attempt number as token": ("{job.id}#{self.claims}", "{job.id}#{job.attempts}", 6),
-        "old tokens stay valid": ("self._revoke_tokens(job.id)", "pass", 5),
-        "unknown token raises": ("self.tokens.pop(token, None)", "self.tokens.pop(token)", 4),
-    },
-    "renew-a-lease": {
-        "renewed only once": ("if not queue.renew(", "if page == 1 and not queue.renew(", 4),
-        "failed renewal ignored": ("not queue.renew(job.token)", "queue.renew(job.token) is None", 3),
-        "acked before the work": ("    for page in pages:", "    queue.ack(job.token)\n    for page in pages:", 1),
-    },
-    "replay-dead-letters": {
-        "new job ID": ("letter.payload, id)", "letter.payload)", 4),
-        "dead letter not removed": ("queue.dead.remove(letter)", "pass", 4),
-        "queued duplicate not checked": ("if id in queue.jobs:", "if False:", 5),
-        "newest dead letter first": ("for letter in queue.dead:", "for letter in reversed(queue.dead):", 7),
-    },
     "relay-past-a-bad-row": {
         "JSON parsed outside the try": ("        try:\n", "        json.loads(payload)\n        try:\n", 2),
         "outage swallowed": ("raise  #", "continue  #", 3),

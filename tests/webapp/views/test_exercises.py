@@ -32,6 +32,13 @@ def test_page_has_the_title_and_starter_code(soup, exercise):
     assert [area.text for area in page.select("textarea")] == ([exercise.code.starter] if exercise.code else [])
 
 
+def test_every_exercise_leads_on_to_the_chapter_after_the_one_that_links_to_it(soup):
+    onward = {item.slug: soup(f"/practice/{item.slug}").select_one("a[rel=next]") for item in exercises.exercises()}
+
+    assert all(onward.values())
+    assert onward["full-jitter"]["href"] == "/dead-letters"
+
+
 @pytest.mark.parametrize(("online", "solved"), [("at-most-once", True), ("at-least-once", False), ("none", False)])
 def test_exercise_is_solved_only_if_every_answer_is_correct(soup, online, solved):
     page = soup("/practice/pick-the-guarantee?" + urlencode(CORRECT_GUARANTEES | {"online": online}))

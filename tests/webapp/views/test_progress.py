@@ -144,6 +144,12 @@ def test_an_import_is_shown_and_exported_unchanged_even_when_repeated(client):
     assert f'href="/practice/{EXERCISE}"' in client.get("/progress").text
 
 
+def test_an_import_skips_an_exercise_that_has_left_the_lesson(client):
+    upload(client, FILE | {"exercises": [{"name": "renew-a-lease", "at": AT}, *FILE["exercises"]]})
+
+    assert exported(client) == FILE
+
+
 def test_an_import_cannot_claim_that_a_prediction_was_right(client):
     upload(client, file_with(["predictions", 0, "right"], True))
 
