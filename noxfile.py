@@ -57,6 +57,16 @@ def slow(session: nox.Session) -> None:
 
 
 @nox.session
+def coverage(session: nox.Session) -> None:
+    """Measure branch coverage, except in the browser tests, and write a report to htmlcov/."""
+    session.run("coverage", "erase")
+    session.run("coverage", "run", "-m", *PYTEST, "-m", "not browser", *session.posargs)
+    session.run("coverage", "combine", "--quiet")
+    session.run("coverage", "html")
+    session.run("coverage", "report")
+
+
+@nox.session
 def docs(session: nox.Session) -> None:
     """Build the documentation into site/, or preview it with `-- serve`."""
     session.run("mkdocs", *(session.posargs or ["build", "--strict"]))

@@ -14,10 +14,14 @@ concurrency:
 
 jobs:
   check:
+    strategy:
+      fail-fast: false
+      matrix:
+        python: ["3.11", "3.15"]  # the oldest and newest supported versions
     runs-on: ubuntu-latest
     # .ci/run installs Debian packages that Ubuntu only offers as snaps.
     container:
-      image: python:3.11-bookworm
+      image: python:${{ matrix.python }}-bookworm
       options: --init --shm-size=1g
     timeout-minutes: 30
     steps:
