@@ -54,6 +54,19 @@ def test_students_and_other_instructors_cannot_reach_a_rooms_instructor_pages(cl
             assert client.post(f"{classroom.teach_url}/{path}").status_code == 403
 
 
+@pytest.mark.parametrize("header", ["X-Forwarded-For", "Forwarded"])
+def test_a_proxy_on_the_laptop_does_not_make_its_visitors_instructors(laptop, header):
+    assert laptop.test_client().post("/teach", data={"name": "your-plan"}, headers={header: "x"}).status_code == 403
+
+
+@pytest.mark.parametrize("scheme", ["http", "https"])
+def test_cookies_are_hidden_from_scripts_and_stay_on_https(classroom, client, scheme):
+    client.post(f"{classroom.url}/join", base_url=f"{scheme}://localhost")
+
+    cookie = client.get_cookie("student")
+    assert (cookie.http_only, cookie.same_site, cookie.secure) == (True, "Lax", scheme == "https")
+
+
 def test_a_planted_instructor_token_is_not_adopted(classroom):
     classroom.instructor.set_cookie("instructor", "planted")
     classroom.instructor.post("/teach", data={"name": "30-minutes"})

@@ -140,3 +140,27 @@ def test_no_sequence_of_commands_passes_a_question_unasked_or_leaves_the_run(pre
         if state.is_in_item and state.item == 0:
             assert state.step in PLAN.items[0].stops
             assert state.step <= 3 or state.poll.settled
+
+
+@pytest.mark.parametrize(
+    ("rounds", "turnout", "share", "advice"),
+    [
+        (1, 0.49, 1.0, "Less than half"),
+        (1, 0.5, 0.34, "explain it again"),
+        (1, 1.0, 0.35, "split"),
+        (1, 1.0, 0.70, "split"),
+        (1, 1.0, 0.71, "Continue"),
+        (1, 1.0, None, ""),
+        (2, 1.0, 0.5, ""),
+    ],
+)
+def test_advice_after_a_vote_follows_the_turnout_and_the_share_of_correct_answers(rounds, turnout, share, advice):
+    state = State("closed", polls={0: flow.PollProgress(rounds)})
+
+    text = flow.advise(state, RoundSummary(turnout, share))
+
+    assert advice in text if advice else text == ""
+
+
+def test_the_class_keeps_its_start_time_from_item_to_item():
+    assert flow.go_to_item(PLAN, press("next"), 1, NOW + 600).started_at == NOW

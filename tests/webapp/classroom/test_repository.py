@@ -1,5 +1,6 @@
 """The classroom repositories, on both databases."""
 
+import csv
 import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
@@ -7,7 +8,7 @@ from threading import Barrier
 
 import pytest
 
-from webapp.classroom import lesson_plans
+from webapp.classroom import lesson_plans, report
 from webapp.classroom.repository import activities, polls, rooms
 
 NOW = 1_800_000_000
@@ -54,6 +55,74 @@ def test_votes_hands_and_statuses_count_once_and_expire_with_the_room(database, 
 
         assert rooms.delete_expired(connection, room.expires_at) == 1
         assert polls.count_votes(connection, room.id, 0).rounds == {}
+
+
+def take_part(connection, room_id, item, first="A", second="B"):
+    rooms.add_student(connection, room_id, "ada", NOW)
+    polls.save_vote(connection, room_id, item, 1, "ada", first)
+    polls.save_vote(connection, room_id, item, 2, "ada", second)
+    polls.save_hands(connection, room_id, item, 1, {"D": 4})
+    activities.save_statuses(connection, room_id, item, "ada", ["started"], NOW)
+
+
+def test_counts_cover_only_their_own_room_item_and_round(database, room):
+    with database.transaction(write=True) as connection:
+        other_id = rooms.create(connection, room.plan, "other", NOW)
+        votes = {(room.id, 0): "AB", (room.id, 1): "BC", (other_id, 0): "CA"}
+        for place, letters in votes.items():
+            take_part(connection, *place, *letters)
+
+        for place, (first, second) in votes.items():
+            tally = polls.count_votes(connection, *place)
+            assert (tally.rounds, tally.changes) == ({1: {first: 1, "D": 4}, 2: {second: 1}}, {(first, second): 1})
+            assert [polls.find_vote(connection, *place, round, "ada") for round in (1, 2)] == [first, second]
+            assert polls.find_vote(connection, *place, 1, "bola") is None
+            assert activities.count_statuses(connection, *place, NOW) == activities.ActivityCounts(started=1)
+        assert rooms.count_students(connection, room.id, NOW).joined == 1
+
+
+def test_changing_and_clearing_one_room_leaves_other_rooms_and_items_alone(database, room):
+    with database.transaction(write=True) as connection:
+        other = rooms.find(connection, rooms.create(connection, room.plan, "other", NOW), NOW)
+        places = [(room.id, 0), (room.id, 1), (other.id, 0)]
+        for place in places:
+            take_part(connection, *place)
+
+        rooms.save_state(connection, room, replace(room.state, phase="showing"), NOW)
+        rooms.save_settings(connection, room.id, is_locked=True, is_blank=True)
+        rooms.reset_access(connection, room.id)
+        polls.delete_votes(connection, room.id, 0)
+        activities.delete_statuses(connection, room.id, 0)
+
+        assert rooms.find(connection, other.id, NOW) == other
+        assert [rooms.has_student(connection, id, "ada") for id in (room.id, other.id)] == [False, True]
+        assert [polls.find_vote(connection, *place, 1, "ada") for place in places] == [None, "A", "A"]
+        assert [activities.count_statuses(connection, *place, NOW).started for place in places] == [0, 1, 1]
+
+
+def test_a_student_counts_as_lost_for_a_while_after_each_request_for_help(database, room):
+    with database.transaction(write=True) as connection:
+        for asked_at in (NOW, NOW + 1_000):
+            activities.save_statuses(connection, room.id, 0, "ada", ["lost"], asked_at)
+            expiry = asked_at + activities.LOST_S
+            counts = [activities.count_statuses(connection, room.id, 0, now) for now in (expiry - 1, expiry)]
+
+            assert [(count.lost, count.lost_now) for count in counts] == [(1, 1), (1, 0)]
+
+
+def test_the_report_adds_up_the_time_on_an_item_and_labels_each_count(database, room):
+    with database.transaction(write=True) as connection:
+        for now in (NOW, NOW + 100, NOW + 170):
+            rooms.save_state(
+                connection, rooms.find(connection, room.id, now), replace(room.state, phase="working"), now
+            )
+        statuses = ["started", "progressed", "solved", "lost"]
+        for count in range(1, 5):
+            activities.save_statuses(connection, room.id, 0, f"student {count}", statuses[:count], NOW)
+
+        [row] = csv.DictReader(report.to_csv(report.build_report(connection, room, NOW)).splitlines())
+
+    assert [row[column] for column in ("minutes", *statuses)] == ["3", "4", "3", "2", "1"]
 
 
 def test_only_one_of_several_concurrent_moves_from_one_version_succeeds(database, room):

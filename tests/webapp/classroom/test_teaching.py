@@ -54,6 +54,13 @@ def test_a_repeated_request_moves_the_class_once(classroom):
     assert (classroom.room.version, classroom.room.state.phase) == (2, "showing")
 
 
+def test_a_jump_cannot_reopen_a_class_that_has_ended(classroom):
+    classroom.advance_to("ended")
+
+    assert classroom.post("move", item=0, version=classroom.room.version).status_code == 409
+    assert classroom.room.has_ended
+
+
 def test_a_jump_from_a_stale_page_is_rejected(classroom):
     stale_version = classroom.room.version
     classroom.press()

@@ -24,6 +24,33 @@ def test_an_allowance_refills_over_time(database, clock):
     assert [LIMIT.try_spend(database, "a") for _ in range(2)] == [0, 20]
 
 
+def test_an_idle_client_does_not_save_up_more_than_one_burst(database, clock):
+    LIMIT.try_spend(database, "a")
+    clock.now += 3_600
+
+    assert [[LIMIT.try_spend(database, client) for _ in range(6)].count(0) for client in "ab"] == [3, 1]
+
+
+def test_a_client_that_waits_as_long_as_it_is_told_is_admitted(database, clock):
+    LIMIT.try_spend(database, "a", 3)
+    clock.now += 0.75
+
+    wait_s = LIMIT.try_spend(database, "a")
+    clock.now += wait_s
+
+    assert (wait_s, LIMIT.try_spend(database, "a")) == (20, 0)
+
+
+def test_spending_and_refilling_one_limit_leaves_another_alone(database):
+    hourly = SharedRateLimit("hourly", period_s=3_600, per_client=1)
+    hourly.try_spend(database, "a")
+
+    assert [LIMIT.try_spend(database, "a", 3) for _ in range(2)] == [0, 60]
+    LIMIT.refill(database)
+
+    assert (LIMIT.try_spend(database, "a", 3), hourly.try_spend(database, "a")) == (0, 3_600)
+
+
 def test_refused_requests_do_not_use_up_the_total(database):
     for _ in range(6):
         LIMIT.try_spend(database, "a")

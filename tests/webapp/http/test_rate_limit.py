@@ -24,6 +24,33 @@ def test_client_can_burst_and_then_waits_for_the_refill(clock):
     assert limit.try_spend("a") > 0
 
 
+def test_an_idle_client_does_not_save_up_more_than_one_burst(clock):
+    limit = RateLimit(60, per_client=10, total=15)
+    limit.try_spend("a")
+    clock.now += 3_600
+
+    assert [[limit.try_spend(client) for _ in range(1_000)].count(0) for client in "ab"] == [10, 5]
+
+
+def test_a_client_that_waits_as_long_as_it_is_told_is_admitted(clock):
+    limit = RateLimit(10, per_client=3, total=100)
+    limit.try_spend("a", 3)
+
+    wait_s = limit.try_spend("a")
+    clock.now += wait_s
+
+    assert (wait_s, limit.try_spend("a")) == (4, 0)
+
+
+def test_a_crowd_of_new_clients_does_not_reset_a_limited_one(clock, monkeypatch):
+    monkeypatch.setattr(rate_limit, "MAX_TRACKED_CLIENTS", 10)
+    limit = RateLimit(60, per_client=1, total=1e9)
+    for client in ["a", *map(str, range(20))]:
+        limit.try_spend(client)
+
+    assert limit.try_spend("a") > 0
+
+
 def test_total_covers_all_clients_and_refusals_cost_nothing(clock):
     limit = RateLimit(60, per_client=3, total=4)
     for _ in range(10):

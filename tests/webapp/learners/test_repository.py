@@ -61,6 +61,14 @@ def test_progress_is_saved_separately_for_each_learner(database):
     assert load(database, "unknown token") is None
 
 
+def test_one_learners_answers_do_not_use_up_anothers_space(database, monkeypatch):
+    monkeypatch.setattr(repository, "MAX_ANSWER_BYTES", 10)
+
+    tokens = [add_learner(database) for _ in range(2)]
+
+    assert [load(database, token) for token in tokens] == [PROGRESS, PROGRESS]
+
+
 def test_the_token_is_not_stored_in_plain_text(database):
     with database.transaction(write=True) as connection:
         token = repository.create_learner(connection).token
