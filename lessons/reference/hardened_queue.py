@@ -26,7 +26,7 @@ from dataclasses import dataclass, replace
 from heapq import heapify, heappop, heappush
 from itertools import count
 from types import MappingProxyType
-from typing import Literal, NamedTuple, Self
+from typing import Any, Literal, NamedTuple, Self
 
 from .clock import Clock
 from .job_queue import Payload, QueueOptions, require_integer
@@ -205,13 +205,11 @@ class HardenedQueue:
         job = self._pop_ready()
         if job is None:
             return None
-        job = replace(
-            job,
-            attempts=job.attempts + 1,
-            token=f"{job.id}#{next(self._token_numbers)}",
-            history=replace(job.history, expired_leases=job.unfinished_leases),
-        )
-        return self._start_lease(job)
+        if job.leased_until_ms:  # the previous lease expired
+            history = replace(job.history, expired_leases=job.unfinished_leases)
+            job = replace(job, history=history)
+        token = f"{job.id}#{next(self._token_numbers)}"
+        return self._start_lease(job, attempts=job.attempts + 1, token=token)
 
     def ack(self, token: str) -> Literal["done", "lost"]:
         """Remove a finished job. Returns "lost" if the token is stale."""
@@ -361,9 +359,9 @@ class HardenedQueue:
             return job
         return None
 
-    def _start_lease(self, job: FrozenJob) -> FrozenJob:
+    def _start_lease(self, job: FrozenJob, **changes: Any) -> FrozenJob:
         lease_ms = self.options.visibility_ms
-        job = replace(job, leased_until_ms=self.clock.now() + lease_ms)
+        job = replace(job, leased_until_ms=self.clock.now() + lease_ms, **changes)
         if self._needs_cooldown(job):
             # This only takes effect if the lease expires: `fail` and `release` both
             # overwrite `run_at_ms`.
