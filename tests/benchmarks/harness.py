@@ -42,13 +42,6 @@ def compare(
     return comparison
 
 
-def compare_all(
-    *, subject: Callable[[], Measurements], baseline: Callable[[], Measurements], rounds: int
-) -> list[Comparison]:
-    """Do the same as `compare` for functions that each return several measurements."""
-    return pair_up(*zip(*[(subject(), baseline()) for _ in range(rounds)], strict=True))
-
-
 def pair_up(subject: Sequence[Measurements], baseline: Sequence[Measurements], prefix: str = "") -> list[Comparison]:
     """Return a comparison for each of the subject's measurements, given every round's results for both sides."""
     return [

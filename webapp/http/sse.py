@@ -14,6 +14,7 @@ from werkzeug.exceptions import HTTPException, TooManyRequests
 from webapp.http.connection import disconnect_when_stalled
 from webapp.http.limits import take_turn
 from webapp.http.rate_limit import RateLimit, client_network
+from webapp.util.cache import LRUCache
 
 HEADERS = {"Cache-Control": "no-cache, no-transform", "X-Accel-Buffering": "no"}
 HEARTBEAT_S = 1.0
@@ -21,6 +22,7 @@ MAX_STREAM_BYTES = 10_000_000
 FREE_STREAM_BYTES = 1_000_000  # Only what a stream sends beyond this counts against its client's allowance.
 CLIENT_BYTES_PER_MINUTE = 50_000_000
 MAX_PLAYING_RUNS_PER_CLIENT = 300  # An open stream keeps its run in memory, but streams of the same run share it.
+MAX_CACHED_EVENT_BYTES = 20_000_000
 PLAYBACK_FIELDS = ("step", "move", "to", "play", "pace", "layout")
 
 _open_streams: dict[str, Counter[Hashable]] = {}  # By client, and then by run.
@@ -28,8 +30,9 @@ _open_streams_lock = threading.Lock()
 
 
 def install(app: Flask) -> None:
-    """Create the application's per-client allowance for long streams."""
+    """Create the application's cache of events, and its per-client allowance for long streams."""
     app.extensions["stream_budget"] = RateLimit(60, CLIENT_BYTES_PER_MINUTE, math.inf)
+    app.extensions["event_cache"] = LRUCache[bytes](MAX_CACHED_EVENT_BYTES, size=len)
 
 
 def encode(event_id: int, html: str) -> bytes:
@@ -41,9 +44,11 @@ def encode(event_id: int, html: str) -> bytes:
 def play(start: int, ids: Sequence[int], pace_ms: int, render_event: Callable[[int], str]) -> Response:
     """Stream an event every `pace_ms` for each of the ascending `ids` after `start`, and then a `done` event.
 
-    `render_event(id)` returns the HTML of one event. A client that reconnects resumes after its
-    Last-Event-ID. A stream that reaches a size limit ends early, and its `done` event says so. Raises
-    TooManyRequests if the client is already playing too many different runs.
+    `render_event(id)` returns the HTML of one event. Everyone who plays the same URL gets the same cached events, so
+    they must depend only on the URL, and never on a cookie.
+
+    A client that reconnects resumes after its Last-Event-ID. A stream that reaches a size limit ends early, and its
+    `done` event says so. Raises TooManyRequests if the client is already playing too many different runs.
     """
     last_event_id = request.headers.get("Last-Event-ID", "")
     if last_event_id in map(str, [0, *ids]):
@@ -57,13 +62,22 @@ def play(start: int, ids: Sequence[int], pace_ms: int, render_event: Callable[[i
         pace_ms = 0
     disconnect_when_stalled()
     app = current_app._get_current_object()  # type: ignore[attr-defined]
+    url = (request.script_root, request.path, *request.args.items(multi=True))
+
+    def render(event_id: int) -> bytes:
+        with app.app_context():  # The stream outlives its request context.
+            return encode(event_id, render_event(event_id))
+
+    def get_event(event_id: int) -> bytes:
+        return app.extensions["event_cache"].get((url, event_id), lambda: render(event_id))
+
     remaining = ids[bisect_right(ids, start) :]
-    events = _generate_events(app, client, remaining, pace_ms, render_event)
+    events = _generate_events(app, client, remaining, pace_ms, get_event)
     return Response(_count_as_open(events, client, run), mimetype="text/event-stream", headers=HEADERS)
 
 
 def _generate_events(
-    app: Flask, client: str, ids: Sequence[int], pace_ms: int, render_event: Callable[[int], str]
+    app: Flask, client: str, ids: Sequence[int], pace_ms: int, get_event: Callable[[int], bytes]
 ) -> Iterator[bytes]:
     yield b": open\n\n"  # Sends the headers without waiting for the first event.
     started_at = time.monotonic()
@@ -74,10 +88,9 @@ def _generate_events(
             take_turn((client, "streams"))
         yield from _wait_until(due_at)
         try:
-            with app.app_context():  # The stream outlives its request context.
-                event = encode(event_id, render_event(event_id))
-        except HTTPException:  # Over budget for now. Without a `done` event, the client reconnects.
-            return
+            event = get_event(event_id)
+        except HTTPException:  # The server is too busy to record the run again.
+            return  # Without a `done` event, the client reconnects.
         if count == 1:  # Jitter keeps a disconnected class from reconnecting all at once.
             event = event.replace(b"\n", f"\nretry: {random.randint(400, 1_600)}\n".encode(), 1)
         sent_bytes += len(event)

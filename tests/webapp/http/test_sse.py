@@ -1,7 +1,7 @@
 from types import SimpleNamespace
 
 import pytest
-from flask import Flask
+from flask import Flask, request
 
 from webapp.http import sse
 from webapp.http.rate_limit import RateLimit
@@ -23,9 +23,12 @@ def app(clock):
     app.config["MAX_STREAMS"] = 10
     sse.install(app)
 
+    app.rendered = []
+
     @app.get("/")
     def stream():
-        return sse.play(0, range(1, 6), 2_000, lambda number: "x" * 1_000)
+        text = request.args.get("text", "x")
+        return sse.play(0, range(1, 6), 2_000, lambda number: app.rendered.append(number) or text * 1_000)
 
     return app
 
@@ -46,6 +49,14 @@ def test_events_are_paced_with_heartbeats_and_end_with_done(client, clock):
 @pytest.mark.parametrize(("last_id", "expected"), [("3", [4, 5]), ("nonsense", [1, 2, 3, 4, 5])])
 def test_reconnecting_client_resumes_after_its_last_event(client, last_id, expected):
     assert event_ids(client.get("/", headers={"Last-Event-ID": last_id})) == expected
+
+
+def test_events_are_rendered_once_for_each_url(app, client):
+    first, again, other = (client.get(url).text for url in ("/", "/", "/?text=y"))
+
+    assert app.rendered == [1, 2, 3, 4, 5] * 2
+    assert first.count("x") == again.count("x") == 5_000
+    assert "x" not in other
 
 
 def test_streams_beyond_the_limit_are_sent_without_pauses(app, client, clock):

@@ -2,6 +2,8 @@
 
 import re
 
+import pytest
+
 from lessons.catalog import excerpts
 
 
@@ -46,3 +48,20 @@ def test_stream_resumes_after_the_last_event_id(client):
 def test_stream_sends_only_the_requested_layout_until_its_last_event(client):
     response = client.get("/redelivery/stream?pace=0&layout=tall")
     assert (response.text.count('<svg class="tall"'), response.text.count('<svg class="wide"')) == (12, 1)
+
+
+@pytest.mark.parametrize(
+    "url",
+    [
+        "/redelivery/stream?pace=0",
+        "/job-queue/stream?pace=0",
+        "/real/rq/retries/stream?pace=0",
+        "/playground/stream?pace=0&jobs=1&play=1",
+        "/testing/stream?pace=0",
+    ],
+)
+def test_playback_never_reads_a_cookie_because_all_viewers_share_its_events(app, client, monkeypatch, url):
+    app.extensions["event_cache"].clear()
+    monkeypatch.setattr(app.request_class, "cookies", property(lambda _: pytest.fail("read a cookie")))
+
+    assert event_ids(client.get(url))
