@@ -23,7 +23,7 @@ from webapp.runs import worker_main, workers
 from webapp.runs.examples import linked_settings
 from webapp.util.cache import KeyedLock
 
-MAX_TOTAL_STEPS = 500_000  # A step takes up to half a kilobyte.
+MAX_TOTAL_STEPS = 150_000  # A step takes up to half a kilobyte, and lengthens the pauses of the garbage collector.
 OVERHEAD_STEPS = 100  # The fixed cost of a recording, in steps.
 SMALL_RUN_STEPS = 5_000  # Runs up to this size are never refused.
 
