@@ -135,10 +135,6 @@ def _add_serve_command(commands: Subparsers) -> None:
         "--class", dest="class_mode", action="store_true", help="teach a class: listen on all interfaces, show join URL"
     )
     parser.add_argument("--plan", metavar="FILE", help="a lesson plan to offer on the Teach page")
-    parser.add_argument(
-        "--trusted-proxies", metavar="N", type=_count, help="number of reverse proxies in front of the server"
-    )
-    parser.add_argument("--access-log", action="store_true", help="log every request to standard error")
     parser.add_argument("--dev", action="store_true", help="development mode: restart when a source file changes")
 
 
@@ -162,7 +158,7 @@ def _serve(args: argparse.Namespace) -> int:
         # A SQLite file is created on first use, so check only one that exists. A failure is logged.
         if isinstance(database, SQLiteDatabase) and os.path.exists(database.path):
             database.is_available()
-        return serve(app, host, args.port, access_log=args.access_log)
+        return serve(app, host, args.port)
 
 
 def _create_app(args: argparse.Namespace) -> "Flask":
@@ -173,7 +169,6 @@ def _create_app(args: argparse.Namespace) -> "Flask":
         "PREFIX": args.prefix,
         "CLASS": args.class_mode,
         "PLAN": args.plan,
-        "TRUSTED_PROXIES": args.trusted_proxies,
     }
     try:
         app = create_app(config)

@@ -48,7 +48,7 @@ SETTINGS = {
     "LOG_FORMAT": Setting("text", "QUEUE_LAB_LOG_FORMAT", parse_log_format),
     # The bearer token that Prometheus must send to /metrics. Without it, metrics are off.
     "METRICS_TOKEN": Setting("", "QUEUE_LAB_METRICS_TOKEN"),
-    # After SIGTERM, keep serving for this many seconds while /readyz fails, so that a load balancer can react.
+    # After SIGTERM, Gunicorn keeps serving for this many seconds while /readyz fails, so a load balancer can react.
     "SHUTDOWN_DELAY_S": Setting(0, "QUEUE_LAB_SHUTDOWN_DELAY_S", parse_count),
     # The URL path to serve the site under, such as "/queue-lab".
     "PREFIX": Setting("", "QUEUE_LAB_PREFIX"),
@@ -57,7 +57,7 @@ SETTINGS = {
     # On a shared server, the key that instructors enter to start a class. Without it, only class mode can teach.
     "INSTRUCTOR_KEY": Setting("", "QUEUE_LAB_INSTRUCTOR_KEY"),
     # The path of the instructor's lesson plan.
-    "PLAN": Setting(None),
+    "PLAN": Setting(None, "QUEUE_LAB_PLAN"),
     # How many reverse proxies are in front of the server. With 0, X-Forwarded-For and X-Forwarded-Proto are ignored.
     "TRUSTED_PROXIES": Setting(0, "QUEUE_LAB_TRUSTED_PROXIES", parse_count),
     # The CPU seconds that one simulation may use.

@@ -1,15 +1,16 @@
-"""The built-in web server: one process, with a gevent greenlet for each connection.
+"""The server behind `queue-lab`, for a laptop or a classroom: one process, with a gevent greenlet per connection.
+
+It has no proxy in front of it, so it protects itself from slow and greedy clients. Hosting uses `gunicorn_config`.
 
 Call `gevent.monkey.patch_all()` before importing this module.
 """
 
 import errno
 import io
-import logging
 import os
 import signal
 import sys
-import time
+import warnings
 from collections import OrderedDict, defaultdict
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -26,7 +27,7 @@ from webapp.classroom.join_links import qr_text
 from webapp.http.limits import yield_to_others
 from webapp.http.rate_limit import network_of
 from webapp.logs import print_error
-from webapp.util.network import WILDCARD_TO_LOOPBACK, Address, reachable_addresses
+from webapp.util.network import WILDCARD_TO_LOOPBACK, Address, connection_limit, reachable_addresses
 
 SHUTDOWN_GRACE_S = 4
 IDLE_TIMEOUT_S = 60  # How long a client may send nothing, or leave a response unread.
@@ -38,8 +39,8 @@ HEADERS_TOO_LARGE = b"HTTP/1.1 431 Request Header Fields Too Large\r\nConnection
 
 # gevent rejects a longer request line with an empty 414. A higher limit lets the application explain the problem.
 pywsgi.MAX_REQUEST_LINE = 65_536
-
-log = logging.getLogger(__name__)
+# On Windows, gevent warns that it rounds our shortest sleeps up to 1 ms.
+warnings.filterwarnings("ignore", "libuv only supports millisecond")
 
 
 class RequestReader(io.BufferedReader):
@@ -104,10 +105,10 @@ class Connections:
             self.remove(dropped)
             dropped.drop()
 
-    def update(self, connection: "Handler", is_busy: bool, client: str | None = None) -> None:
-        """Record whether a connection is serving a request, and perhaps for whom, unless it has been dropped."""
-        if (previous := self.remove(connection)) is not None:
-            self._store(connection, client or previous, is_busy)
+    def update(self, connection: "Handler", is_busy: bool) -> None:
+        """Record whether a connection is serving a request, unless it has been dropped."""
+        if (client := self.remove(connection)) is not None:
+            self._store(connection, client, is_busy)
 
     def remove(self, connection: "Handler") -> str | None:
         """Stop counting a connection, and return its client, or None if it wasn't counted."""
@@ -152,9 +153,8 @@ class Handler(pywsgi.WSGIHandler):
         self._is_dropped = False
 
     def handle(self) -> None:
-        client = network_of(self.client_address[0])
         try:
-            self._connections.add(self, client)
+            self._connections.add(self, network_of(self.client_address[0]))
             with suppress(OSError):
                 super().handle()
         finally:
@@ -179,7 +179,6 @@ class Handler(pywsgi.WSGIHandler):
         environ = super().get_environ()
         environ["REQUEST_URI"] = self.path
         environ["queue_lab.socket"] = self.socket
-        environ["queue_lab.identify"] = lambda client: self._connections.update(self, is_busy=True, client=client)
         return environ
 
     def read_request(self, raw_requestline: str) -> object:
@@ -206,44 +205,13 @@ class Handler(pywsgi.WSGIHandler):
             self._connections.update(self, is_busy=False)
         yield_to_others()  # Otherwise a client that pipelines requests could starve other connections.
 
-    @property
-    def client_ip(self) -> str:
-        # ProxyFix puts the real client's address in the environ. A malformed request has no environ.
-        return self.environ["REMOTE_ADDR"] if self.environ else self.client_address[0]
-
-    @property
-    def status_code(self) -> int:
-        digits = (self.status or "")[:3]
-        return int(digits) if digits.isdigit() else 0  # After a disconnect, the status is an error message.
-
-    def format_request(self) -> str:
-        """Format an access log line: the Common Log Format, followed by the duration."""
-        timestamp = time.strftime("%d/%b/%Y:%H:%M:%S %z")
-        request_line = (self.requestline or "").encode("unicode_escape").decode().replace('"', '\\"')
-        client, status = self.client_ip, self.status_code
-        duration_s = self.time_finish - self.time_start
-        return f'{client} - - [{timestamp}] "{request_line}" {status} {self.response_length} {duration_s:.3f}s'
+    def finalize_headers(self) -> None:
+        super().finalize_headers()
+        if self.command == "HEAD":  # gevent would send the final chunk of a streamed body.
+            self.response_use_chunked = False
 
 
-class JsonLogHandler(Handler):
-    """A connection handler that writes a structured access log."""
-
-    def log_request(self) -> None:
-        fields = {
-            "client": self.client_ip,
-            "method": self.command,
-            "url": self.path,
-            "status": self.status_code,
-            "bytes": self.response_length,
-            "duration_ms": round((self.time_finish - self.time_start) * 1_000, 1),
-        }
-        log.info("request", extra={"fields": fields})
-
-    def log_error(self, message: str, *args: object) -> None:
-        log.warning(message, *args)
-
-
-def serve(app: Flask, host: str, port: int, access_log: bool = False) -> int:
+def serve(app: Flask, host: str, port: int) -> int:
     """Serve until SIGINT or SIGTERM, and return an exit status: 0, or 1 if the address is unavailable.
 
     The first signal gives active requests a few seconds to finish. A second signal stops the server immediately.
@@ -260,9 +228,9 @@ def serve(app: Flask, host: str, port: int, access_log: bool = False) -> int:
     server = Server(
         listener,
         app,
-        log=sys.stderr if access_log else None,
-        max_connections=_connection_limit(),
-        handler_class=JsonLogHandler if access_log and app.config.get("LOG_FORMAT") == "json" else Handler,
+        log=None,
+        max_connections=connection_limit(MAX_CONNECTIONS),
+        handler_class=Handler,
         environ={
             "SERVER_NAME": host,  # Avoids a DNS lookup.
             # Pages opened on localhost use these to build links that work on other devices.
@@ -277,7 +245,6 @@ def serve(app: Flask, host: str, port: int, access_log: bool = False) -> int:
     _print_urls(app, Address(WILDCARD_TO_LOOPBACK.get(bound_ip, host), ""), network_addresses, port)
     stop.wait()
     app.extensions["shutting_down"] = True  # Makes /readyz fail.
-    force_stop.wait(app.config.get("SHUTDOWN_DELAY_S", 0))
     _shut_down(server, force_stop)
     return 0
 
@@ -327,18 +294,3 @@ def _listen(host: str, port: int) -> socket.socket:
         listener.close()
         raise
     return listener
-
-
-def _connection_limit() -> int:
-    """Raise the open-file limit if needed (it is 256 on macOS), and return how many connections fit within it."""
-    if os.name != "posix":
-        return MAX_CONNECTIONS
-    import resource
-
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    needed = MAX_CONNECTIONS * 4 // 3  # A quarter is reserved for files and database connections.
-    if soft == resource.RLIM_INFINITY or soft >= needed:
-        return MAX_CONNECTIONS
-    soft = needed if hard == resource.RLIM_INFINITY else min(needed, hard)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
-    return soft * 3 // 4

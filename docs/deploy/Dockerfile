@@ -7,7 +7,7 @@ COPY lessons lessons
 COPY static static
 COPY templates templates
 COPY webapp webapp
-RUN python -m venv /opt/queue-lab && /opt/queue-lab/bin/pip install --no-cache-dir ".[postgres]"
+RUN python -m venv /opt/queue-lab && /opt/queue-lab/bin/pip install --no-cache-dir ".[hosting,postgres]"
 
 FROM python:3.11-slim-bookworm
 RUN useradd --uid 10001 --create-home queue-lab && install --directory --owner queue-lab /data
@@ -18,5 +18,4 @@ USER 10001
 EXPOSE 8000
 HEALTHCHECK --interval=10s --timeout=5s --start-period=20s \
     CMD ["python", "-c", "import urllib.request; urllib.request.urlopen('http://127.0.0.1:8000/readyz')"]
-ENTRYPOINT ["queue-lab"]
-CMD ["serve", "--host", "0.0.0.0", "--port", "8000", "--access-log"]
+CMD ["gunicorn", "--config", "python:webapp.gunicorn_config", "--bind", "0.0.0.0:8000", "--access-logfile", "-"]

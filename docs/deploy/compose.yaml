@@ -1,4 +1,4 @@
-# nginx, two app instances and PostgreSQL. See docs/deployment.md.
+# nginx, two app instances on Gunicorn, and PostgreSQL. See docs/deployment.md.
 name: queue-lab
 
 x-app: &app

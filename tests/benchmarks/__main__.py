@@ -4,7 +4,7 @@ import argparse
 import os
 import platform
 
-from tests.benchmarks import classes, hardened_queue, pages, playground, streams
+from tests.benchmarks import attacks, classes, hardened_queue, pages, playground, streams
 from tests.benchmarks.harness import TABLE_HEADER
 from tests.benchmarks.servers import raise_open_file_limit
 
@@ -14,6 +14,7 @@ BENCHMARKS = {
     "streams": streams.run,
     "class": classes.run,
     "pages": pages.run,
+    "attacks": attacks.run,
 }
 
 

@@ -10,7 +10,7 @@ import psutil
 
 from tests.benchmarks.harness import Comparison, Measurements, pair_up, percentile
 from tests.benchmarks.lecture import open_lecture, vote_at_once
-from tests.benchmarks.servers import Server, read_cpu_ms, start_app, start_nginx
+from tests.benchmarks.servers import Server, read_cpu_ms, start_app, start_gunicorn, start_nginx
 from tests.postgres import PostgresServer
 
 STEPS = range(2, 10)
@@ -32,7 +32,7 @@ def teach_on_sqlite(students: int) -> Measurements:
 def teach_on_postgres(students: int) -> Measurements:
     with PostgresServer(durable=True) as postgres:
         url = postgres.create_database()
-        with start_app(url, proxies=1) as a, start_app(url, proxies=1) as b, start_nginx(a, b) as proxy:
+        with start_gunicorn(url) as a, start_gunicorn(url) as b, start_nginx(a, b) as proxy:
             return asyncio.run(teach(students, proxy.port, [a, b], {"PostgreSQL": [psutil.Process(postgres.pid)]}))
 
 
@@ -52,7 +52,7 @@ async def teach(count: int, port: int, apps: Sequence[Server], others: dict[str,
         with measure_cpu("join", count):
             await lecture.admit(count, port)
         await lecture.advance("showing", step=1)
-        results["memory per instance", "MB"] = max(app.process.memory_info().rss for app in apps) / 1e6
+        results["memory per instance", "MB"] = max(app.read_memory_mb() for app in apps)
 
         await lecture.advance("voting")
         with measure_cpu("vote", count):

@@ -8,7 +8,7 @@ import psutil
 
 from tests.benchmarks.client import Browser
 from tests.benchmarks.harness import Comparison, Measurements, pair_up
-from tests.benchmarks.servers import read_cpu_ms, start_app
+from tests.benchmarks.servers import read_cpu_ms, start_gunicorn
 from tests.postgres import PostgresServer
 
 REPEATS = 200
@@ -30,7 +30,7 @@ REQUESTS = {
 
 
 def run(rounds: int = 3) -> Iterator[Comparison]:
-    with PostgresServer(durable=True) as postgres, start_app(postgres.create_database()) as app:
+    with PostgresServer(durable=True) as postgres, start_gunicorn(postgres.create_database()) as app:
         app_only = {"app": app.process}
         both = app_only | {"PostgreSQL": psutil.Process(postgres.pid)}
         for label, request in REQUESTS.items():

@@ -4,21 +4,25 @@ import os
 import re
 import resource
 import shutil
+import signal
 import socket
 import subprocess
 import sys
 import time
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass
+from http.client import HTTPConnection
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from typing import Any
 
 import psutil
 
 ROOT = Path(__file__).resolve().parents[2]
 INSTRUCTOR_KEY = "a key for tests and benchmarks"
 MAX_OPEN_FILES = 10_000
+GUNICORN = [sys.executable, "-m", "gunicorn", "--config", "python:webapp.gunicorn_config"]
 
 
 @dataclass(frozen=True)
@@ -28,6 +32,20 @@ class Server:
     port: int
     process: psutil.Process
 
+    def signal_all(self, number: int) -> None:
+        """Send a signal to the process and its descendants, as if it came from the machine."""
+        for process in (self.process, *self.process.children(recursive=True)):
+            with suppress(psutil.NoSuchProcess):
+                process.send_signal(number)
+
+    def read_memory_mb(self) -> float:
+        """Return the resident memory of the process and its descendants."""
+        total = 0
+        for process in (self.process, *self.process.children(recursive=True)):
+            with suppress(psutil.NoSuchProcess):
+                total += process.memory_info().rss
+        return total / 1e6
+
 
 def find_nginx() -> str | None:
     """Return the path of nginx, or None. Debian keeps it off an ordinary user's PATH."""
@@ -35,19 +53,31 @@ def find_nginx() -> str | None:
 
 
 @contextmanager
-def start_app(database: str, proxies: int = 0, port: int = 0) -> Iterator[Server]:
-    """Run Queue Lab on a SQLite path or a PostgreSQL URL."""
-    options = ["--port", str(port), "--database", database, "--trusted-proxies", str(proxies)]
-    with start_python("webapp.cli", *options) as server:
+def start_app(database: str) -> Iterator[Server]:
+    """Run `queue-lab` on a SQLite path or a PostgreSQL URL."""
+    with start_python("webapp.cli", "--port", "0", "--database", database) as server:
         yield server
+
+
+@contextmanager
+def start_gunicorn(database: str, port: int = 0, log: Path | None = None, **settings: str) -> Iterator[Server]:
+    """Run a hosted instance. `settings` are named as in `webapp.config`, and `log` gets the access and error logs."""
+    env = _environment(DATABASE=database, TRUSTED_PROXIES="1", **settings)
+    options = ["--log-file", str(log), "--access-logfile", str(log)] if log else ["--log-level", "error"]
+    with socket.create_server(("127.0.0.1", port)) as listener:
+        port, fd = listener.getsockname()[1], listener.fileno()
+        with _start([*GUNICORN, "--bind", f"fd://{fd}", *options], env=env, pass_fds=[fd]) as process:
+            listener.close()
+            with closing(HTTPConnection("127.0.0.1", port, timeout=60)) as connection:
+                connection.request("GET", "/readyz")  # Waits for the worker to start.
+                connection.getresponse().read()
+            yield Server(port, psutil.Process(process.pid))
 
 
 @contextmanager
 def start_python(module: str, *args: str) -> Iterator[Server]:
     """Run a module that prints its URL once it is listening."""
-    env = {name: value for name, value in os.environ.items() if not name.startswith("QUEUE_LAB_")}
-    env["QUEUE_LAB_INSTRUCTOR_KEY"] = INSTRUCTOR_KEY
-    with _start([sys.executable, "-m", module, *args], env) as process:
+    with _start([sys.executable, "-m", module, *args], env=_environment()) as process:
         url = re.search(r"127\.0\.0\.1:(\d+)", process.stdout.readline())
         if url is None:
             raise RuntimeError(f"{module} did not start")
@@ -100,10 +130,16 @@ def raise_open_file_limit() -> None:
         resource.setrlimit(resource.RLIMIT_NOFILE, (allowed, hard))
 
 
+def _environment(**settings: str) -> dict[str, str]:
+    env = {name: value for name, value in os.environ.items() if not name.startswith("QUEUE_LAB_")}
+    return env | {f"QUEUE_LAB_{name}": value for name, value in {"INSTRUCTOR_KEY": INSTRUCTOR_KEY, **settings}.items()}
+
+
 @contextmanager
-def _start(command: list[str], env: dict[str, str] | None = None) -> Iterator[subprocess.Popen[str]]:
-    with subprocess.Popen(command, cwd=ROOT, env=env, stdout=subprocess.PIPE, text=True) as process:
+def _start(command: list[str], **options: Any) -> Iterator[subprocess.Popen[str]]:
+    with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, text=True, process_group=0, **options) as process:
         try:
             yield process
         finally:
-            process.kill()
+            with suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGKILL)  # Gunicorn's worker would briefly outlive its master.

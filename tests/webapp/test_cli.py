@@ -6,7 +6,7 @@ import sys
 from contextlib import contextmanager
 from importlib.metadata import version
 from urllib.error import HTTPError
-from urllib.request import Request, urlopen
+from urllib.request import urlopen
 
 import pytest
 
@@ -29,9 +29,9 @@ def running(*args, **options):
         process.communicate()
 
 
-def fetch(url, **headers):
+def fetch(url):
     try:
-        response = urlopen(Request(url, headers=headers), timeout=30)
+        response = urlopen(url, timeout=30)
     except HTTPError as error:
         response = error
     with response:
@@ -48,7 +48,7 @@ def test_version_option_prints_the_installed_version(capsys):
     assert capsys.readouterr().out == f"queue-lab {version('queue-lab')}\n"
 
 
-@pytest.mark.parametrize("args", [["--port", "65536"], ["--trusted-proxies", "many"], ["bogus"], ["list", "extra"]])
+@pytest.mark.parametrize("args", [["--port", "65536"], ["bogus"], ["list", "extra"]])
 def test_invalid_arguments_exit_with_status_2(args, capsys):
     with pytest.raises(SystemExit, match="2"):
         cli.main(args)
@@ -103,13 +103,11 @@ def test_closed_pipe_and_ascii_locale_are_not_errors():
         assert (process.stderr.read(), process.wait(timeout=60)) == ("", 0)
 
 
-def test_serve_with_prefix_proxy_and_access_log(tmp_path):
-    options = ["--prefix", "/lab", "--trusted-proxies", "1", "--access-log"]
-    with running("--port", "0", "--database", tmp_path, *options) as process:
+def test_serve_with_a_prefix(tmp_path):
+    with running("--port", "0", "--database", tmp_path, "--prefix", "/lab") as process:
         home_url = re.search(r"http://\S+", process.stdout.readline())[0]
 
-        assert fetch(home_url, **{"X-Forwarded-For": "192.0.2.7"})[0] == 200
-        assert re.match(r'192\.0\.2\.7 .* "GET /lab/ HTTP/1.1" 200 ', process.stderr.readline())
+        assert fetch(home_url)[0] == 200
         status, body = fetch(f"{home_url}retries/run.txt?{'x' * 20_000}")
         assert (status, "8,000" in body) == (414, True)
 

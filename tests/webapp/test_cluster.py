@@ -1,7 +1,9 @@
-"""Two real instances behind nginx, through a PostgreSQL crash, a killed instance and a rolling restart."""
+"""Two Gunicorn instances behind nginx: a PostgreSQL crash, a killed instance, a hung one and a rolling restart."""
 
 import asyncio
 import os
+import re
+import signal
 import threading
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -10,9 +12,12 @@ from http.client import HTTPConnection
 
 import pytest
 
-from tests.benchmarks.client import wait_until
+from lessons.catalog import contents
+from lessons.simulation.recorder import STEP_LIMIT
+from tests.benchmarks.client import Browser, wait_until
 from tests.benchmarks.lecture import open_lecture, vote_at_once
-from tests.benchmarks.servers import find_nginx, start_app, start_nginx
+from tests.benchmarks.servers import ROOT, find_nginx, start_gunicorn, start_nginx
+from webapp.runs import workers
 
 STUDENTS = 40
 
@@ -23,8 +28,8 @@ class Cluster:
     def __init__(self, postgres, stack):
         self.postgres = postgres
         self.url = postgres.create_database()
-        self.survivor = stack.enter_context(start_app(f"{self.url}&application_name=survivor", proxies=1))
-        self.victim = stack.enter_context(start_app(f"{self.url}&application_name=victim", proxies=1))
+        self.survivor = stack.enter_context(start_gunicorn(f"{self.url}&application_name=survivor"))
+        self.victim = stack.enter_context(start_gunicorn(f"{self.url}&application_name=victim"))
         self.proxy = stack.enter_context(start_nginx(self.survivor, self.victim))
 
     def connect(self, **options):
@@ -71,7 +76,7 @@ def test_a_rolling_restart_loses_no_requests(tmp_path):
         return statuses
 
     with ExitStack() as stack:
-        apps = [stack.enter_context(start_app(str(tmp_path), proxies=1)) for _ in range(2)]
+        apps = [stack.enter_context(start_gunicorn(str(tmp_path))) for _ in range(2)]
         proxy = stack.enter_context(start_nginx(*apps))
         pool = stack.enter_context(ThreadPoolExecutor())
         stack.callback(done.set)
@@ -81,10 +86,38 @@ def test_a_rolling_restart_loses_no_requests(tmp_path):
         for app in apps:
             app.process.terminate()
             app.process.wait(timeout=30)
-            stack.enter_context(start_app(str(tmp_path), proxies=1, port=app.port))
+            stack.enter_context(start_gunicorn(str(tmp_path), port=app.port))
         done.set()
 
         assert [client.result() for client in clients] == [{200}, {303}]
+
+
+def test_nginx_gives_up_on_a_hung_instance_but_not_on_a_quiet_stream(tmp_path):
+    async def visit(proxy, first, second):
+        async with open_lecture(proxy.port) as lecture:
+            await lecture.admit(1, proxy.port)
+            (student,) = lecture.students
+            hung = second if student.instance.endswith(f":{first.port}") else first
+            hung.signal_all(signal.SIGSTOP)
+            browsers = [Browser(proxy.port) for _ in range(4)]
+            async with asyncio.timeout(45):  # By default, nginx waits for 60 s.
+                await asyncio.gather(*(browser.request("/join") for browser in browsers))
+            await lecture.advance("showing", step=1)
+
+            assert [browser.retries for browser in browsers] == [0] * 4
+            assert student.connections == 1
+
+    with start_gunicorn(str(tmp_path)) as a, start_gunicorn(str(tmp_path)) as b, start_nginx(a, b) as proxy:
+        asyncio.run(visit(proxy, a, b))
+
+
+def test_nginx_waits_for_every_page_that_can_need_a_worker():
+    config = (ROOT / "docs/deploy/nginx.conf").read_text()
+    pattern, timeout_s = re.search(r"location ~ (\S+) {[^}]*proxy_read_timeout (\d+)s", config).groups()
+    paths = ["/playground", *(f"/{each.slug}" for each in contents.scenarios() if each.step_limit > STEP_LIMIT)]
+
+    assert int(timeout_s) > workers.MAX_REQUEST_S
+    assert [path for path in paths if not re.search(pattern, path)] == []
 
 
 def test_class_loses_nothing_when_postgres_crashes_and_an_instance_is_killed(cluster):
@@ -105,7 +138,7 @@ async def teach(cluster):
             await asyncio.to_thread(cluster.postgres.start)
 
         async def kill_victim():
-            cluster.victim.process.kill()
+            cluster.victim.signal_all(signal.SIGKILL)
 
         # The early students never resend these votes, so a confirmed vote that got lost would stay lost.
         await lecture.advance("showing", step=1)

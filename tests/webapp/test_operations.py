@@ -1,14 +1,10 @@
-"""Maintenance commands, startup errors, logs and shutdown."""
+"""Maintenance commands, startup errors and logs."""
 
 import json
 import os
-import re
-import signal
 import subprocess
 import sys
-import time
 from contextlib import closing
-from http.client import HTTPConnection
 
 import pytest
 
@@ -27,12 +23,6 @@ def add_learner(database):
 def count_learners(database):
     with database.transaction() as connection:
         return connection.execute("SELECT count(*) FROM learners").fetchone()[0]
-
-
-def status_of(port, method, url):
-    with closing(HTTPConnection("127.0.0.1", port, timeout=20)) as connection:
-        connection.request(method, url)
-        return connection.getresponse().status
 
 
 def test_prune_deletes_inactive_learners_unless_it_is_a_dry_run(database, database_url, monkeypatch):
@@ -81,28 +71,6 @@ def test_the_server_does_not_start_with_an_unreachable_database():
 
     assert (result.returncode, result.stdout, len(result.stderr.splitlines())) == (2, "", 1)
     assert "hunter2" not in result.stderr
-
-
-@pytest.mark.skipif(os.name != "posix", reason="uses SIGTERM")
-def test_after_sigterm_readiness_fails_while_requests_are_still_served_and_logged_as_json(tmp_path):
-    env = os.environ | {"QUEUE_LAB_LOG_FORMAT": "json", "QUEUE_LAB_SHUTDOWN_DELAY_S": "60"}
-    command = [*SERVE, "--database", tmp_path, "--access-log"]
-    with subprocess.Popen(command, env=env, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as server:
-        try:
-            port = int(re.search(r":(\d+)/", server.stdout.readline())[1])
-            assert status_of(port, "GET", "/readyz") == 200
-            server.send_signal(signal.SIGTERM)
-            while status_of(port, "GET", "/readyz") == 200:
-                time.sleep(0.01)
-            assert status_of(port, "POST", "/quiz") == 303
-            server.send_signal(signal.SIGTERM)
-            _, log = server.communicate(timeout=20)
-        finally:
-            server.kill()
-
-    requests = [(entry["url"], entry["status"]) for entry in map(json.loads, log.splitlines())]
-    assert requests[-2:] == [("/readyz", 503), ("/quiz", 303)]
-    assert server.returncode == 0
 
 
 def test_a_startup_error_is_json_if_the_log_is(capsys, monkeypatch):

@@ -18,13 +18,9 @@ PROGRAM = """
 from gevent import monkey; monkey.patch_all()
 import resource, sys, time
 from flask import Flask
-from werkzeug.middleware.proxy_fix import ProxyFix
 from webapp import server
-from webapp.http import limits
 
 app = Flask("test")
-app.wsgi_app = ProxyFix(app.wsgi_app)
-limits.install(app)
 
 @app.get("/<float:delay_s>")
 def slow(delay_s):
@@ -55,14 +51,14 @@ def start_server():
         process.communicate()
 
 
-def send(port, data):
-    connection = socket.create_connection(("127.0.0.1", port), timeout=20)
+def send(port, data, ip="127.0.0.1"):
+    connection = socket.create_connection(("127.0.0.1", port), timeout=20, source_address=(ip, 0))
     connection.sendall(data)
     return connection
 
 
-def request(port, delay_s, headers=""):
-    return send(port, f"GET /{delay_s:.1f} HTTP/1.1\r\nHost: x\r\n{headers}Connection: close\r\n\r\n".encode())
+def request(port, delay_s, headers="", ip="127.0.0.1"):
+    return send(port, f"GET /{delay_s:.1f} HTTP/1.1\r\nHost: x\r\n{headers}Connection: close\r\n\r\n".encode(), ip)
 
 
 def read_all(connection):
@@ -123,15 +119,16 @@ def test_idle_connections_make_way_for_requests(start_server):
     assert "Traceback" not in process.stderr.read()
 
 
-def test_client_with_the_most_streams_makes_way_for_others_behind_the_same_proxy(start_server):
+@pytest.mark.skipif(sys.platform != "linux", reason="uses several loopback addresses")
+def test_client_with_the_most_streams_makes_way_for_others(start_server):
     process, port = start_server("server.MAX_CONNECTIONS = 20")
     with ExitStack() as stack:
-        bystander = request(port, 1, "X-Forwarded-For: 192.0.2.2\r\n")
+        bystander = request(port, 1, ip="127.0.0.2")
         bystander.recv(1)
         for _ in range(40):
-            stack.enter_context(request(port, 60, "X-Forwarded-For: 192.0.2.1\r\n")).recv(1)
+            stack.enter_context(request(port, 60, ip="127.0.0.1")).recv(1)
 
-        assert b"finished" in read_all(request(port, 0, "X-Forwarded-For: 192.0.2.3\r\n"))
+        assert b"finished" in read_all(request(port, 0, ip="127.0.0.3"))
         assert b"finished" in read_all(bystander)
     process.kill()
     assert process.stderr.read() == ""

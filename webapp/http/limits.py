@@ -13,6 +13,7 @@ from webapp.util.cache import KeyedLock
 CLASS_BLUEPRINTS = ("student", "instructor")
 # A whole class can share an address with a client that floods the server, so each kind of request has its own line.
 LINES = {**dict.fromkeys(CLASS_BLUEPRINTS, "class"), "static": "files", "health": "files", "playground": "playground"}
+MAX_WAITING_PER_CLIENT = 2_000  # A request keeps its place and its connection even if a proxy has given up on it.
 MAX_FORM_FIELDS = 100
 SMALL_BODY_BYTES = 16_000
 MAX_UPLOADS_PER_CLIENT = 50  # A larger body is held in memory for as long as its client takes to send it.
@@ -23,6 +24,7 @@ _lines = KeyedLock()
 def install(app: Flask) -> None:
     """Register the limits. Call this before adding any check that can reject a request, since errors cost time too."""
     app.config["MAX_FORM_PARTS"] = MAX_FORM_FIELDS
+    app.extensions["waiting"] = Counter()
     app.extensions["uploads"] = Counter()
     app.before_request(_start_request)
     app.before_request(_start_upload)
@@ -43,10 +45,16 @@ def take_turn(line: Hashable) -> None:
 
 def _start_request() -> None:
     g.arrived_at = time.monotonic()
-    client = client_network(request)
-    if identify := request.environ.get("queue_lab.identify"):  # Behind a proxy, the server can't tell who this is.
-        identify(client)
-    take_turn((client, LINES.get(request.blueprint or request.endpoint or "", "pages")))
+    waiting, client = current_app.extensions["waiting"], client_network(request)
+    if waiting[client] >= MAX_WAITING_PER_CLIENT:
+        raise TooManyRequests("Too many requests from your network are waiting. Try again soon.", retry_after=5)
+    waiting[client] += 1
+    try:
+        take_turn((client, LINES.get(request.blueprint or request.endpoint or "", "pages")))
+    finally:
+        waiting[client] -= 1
+        if not waiting[client]:
+            waiting.pop(client, None)
 
 
 def _start_upload() -> None:

@@ -54,8 +54,8 @@ def is_local_request() -> bool:
 def _warn_about_untrusted_proxy() -> None:
     if "X-Forwarded-For" in request.headers:
         warn_once(
-            "Ignored a request's X-Forwarded-For header. If this server is behind a proxy, set --trusted-proxies, "
-            "or all visitors will share one set of rate limits."
+            "Ignored a request's X-Forwarded-For header. If this server is behind a proxy, set "
+            "QUEUE_LAB_TRUSTED_PROXIES, or all visitors will share one set of rate limits."
         )
 
 

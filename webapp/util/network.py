@@ -1,6 +1,7 @@
-"""Finds the IP addresses at which other devices can reach this machine."""
+"""Finds the IP addresses at which other devices can reach this machine, and how many connections it can hold."""
 
 import socket
+import sys
 from dataclasses import dataclass
 from ipaddress import IPv6Address, ip_address
 from urllib.parse import urlsplit
@@ -48,6 +49,21 @@ def reachable_addresses(host: str) -> list[Address]:
     ]
     default_ips = {_default_route_ip(family) for family in PROBE_ADDRESSES}
     return sorted(addresses, key=lambda address: (address.kind != "", ":" in address.ip, address.ip not in default_ips))
+
+
+def connection_limit(wanted: int) -> int:
+    """Raise the open-file limit if needed (it is 256 on macOS), and return how many connections fit within it."""
+    if sys.platform == "win32":
+        return wanted
+    import resource
+
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    needed = wanted * 4 // 3  # A quarter is reserved for files and database connections.
+    if soft == resource.RLIM_INFINITY or soft >= needed:
+        return wanted
+    soft = needed if hard == resource.RLIM_INFINITY else min(needed, hard)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
+    return soft * 3 // 4
 
 
 def is_local(host: str) -> bool:

@@ -1,4 +1,6 @@
 import io
+import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -23,6 +25,29 @@ def test_only_the_first_unknown_playground_settings_are_reported(client):
     response = client.get("/playground/run.json", query_string={f"f{number}": 1 for number in range(100)})
 
     assert len(response.json["problems"]) == 10
+
+
+def test_a_stalled_line_delays_only_itself_and_its_length_is_limited(app, monkeypatch):
+    stalled, released = threading.Event(), threading.Event()
+
+    def stall_once():
+        if not stalled.is_set():
+            stalled.set()
+            released.wait(60)
+
+    def status(url, ip="192.0.2.1"):
+        return app.test_client().get(url, environ_base={"REMOTE_ADDR": ip}).status_code
+
+    monkeypatch.setattr(limits, "yield_to_others", stall_once)
+    with ThreadPoolExecutor() as pool:
+        first = pool.submit(status, "/glossary")
+        stalled.wait(60)
+        statuses = [status("/join"), status("/healthz"), status("/glossary", "192.0.2.2")]
+        monkeypatch.setattr(limits, "MAX_WAITING_PER_CLIENT", 1)
+        statuses += [status("/glossary"), status("/glossary", "192.0.2.2")]
+        released.set()
+
+    assert [*statuses, first.result(), status("/glossary")] == [200, 200, 200, 429, 200, 200, 200]
 
 
 def test_unfinished_uploads_are_limited_per_client(app, monkeypatch):

@@ -130,7 +130,7 @@ def test_only_direct_loopback_requests_are_local(peer, headers, local):
 
 
 @pytest.mark.parametrize(
-    ("headers", "hint"), [({"X-Forwarded-For": "192.0.2.1"}, "--trusted-proxies"), ({"Origin": "http://lab"}, "Host")]
+    ("headers", "hint"), [({"X-Forwarded-For": "192.0.2.1"}, "TRUSTED_PROXIES"), ({"Origin": "http://lab"}, "Host")]
 )
 def test_a_misconfigured_proxy_is_logged_once(headers, hint, caplog):
     logs.warn_once.cache_clear()

@@ -1,7 +1,9 @@
-"""Worker processes and their limits. `test_servers.py` checks them on the real servers."""
+"""Worker processes and their limits. `test_serving.py` checks them on the real servers."""
 
 import os
+import pickle
 import socket
+import subprocess
 import sys
 import threading
 import time
@@ -13,7 +15,7 @@ from werkzeug.exceptions import RequestTimeout, ServiceUnavailable, TooManyReque
 
 from lessons.catalog import causes
 from webapp.playground import runs
-from webapp.runs import cache, workers
+from webapp.runs import cache, worker_main, workers
 from webapp.views import run_api
 
 FOREVER = (time.sleep, 600)
@@ -99,6 +101,13 @@ def test_worker_stops_at_its_memory_limit(in_request):
 def test_crashed_worker_is_not_blamed_on_the_run(in_request):
     with pytest.raises(ServiceUnavailable):
         workers.run_in_worker(os._exit, 1)
+
+
+def test_worker_exits_when_its_server_dies():
+    call = pickle.dumps((time.sleep, (600,), 10))
+
+    # A server's death closes the worker's stdin, as `run` does after sending its input.
+    assert subprocess.run([sys.executable, "-m", worker_main.__name__], input=call, timeout=60).returncode == 1
 
 
 def test_waiting_and_running_requests_stop_when_their_clients_leave(visit):

@@ -1,0 +1,159 @@
+"""The whole application on its real servers: the built-in one and Gunicorn."""
+
+import asyncio
+import json
+import os
+import signal
+import socket
+import subprocess
+import time
+from contextlib import closing, suppress
+from http.client import HTTPConnection
+
+import psutil
+import pytest
+
+from tests.benchmarks import attacks
+from tests.benchmarks.client import Browser, wait_until
+from tests.benchmarks.lecture import open_lecture
+from tests.benchmarks.servers import GUNICORN, start_app, start_gunicorn
+
+on_both_servers = pytest.mark.parametrize("start_server", [start_app, start_gunicorn], ids=["built-in", "gunicorn"])
+
+
+@pytest.fixture(scope="module")
+def gunicorn(tmp_path_factory):
+    with start_gunicorn(str(tmp_path_factory.mktemp("data"))) as server:
+        yield server
+
+
+def exchange(server, request):
+    """Send raw bytes, and return everything that the server sends before it closes the connection."""
+    received = b""
+    with socket.create_connection(("127.0.0.1", server.port), timeout=60) as connection, suppress(ConnectionError):
+        connection.sendall(request.encode())
+        while data := connection.recv(65_536):
+            received += data
+    return received
+
+
+def status_of(server, method, url):
+    with closing(HTTPConnection("127.0.0.1", server.port, timeout=60)) as connection:
+        connection.request(method, url, headers={"X-Forwarded-For": "192.0.2.7"})
+        return connection.getresponse().status
+
+
+def find_workers(server):
+    workers = []
+    for process in server.process.children(recursive=True):
+        with suppress(psutil.NoSuchProcess):
+            workers += [process] if "webapp.runs.worker_main" in process.cmdline() else []
+    return workers
+
+
+def is_running(process):
+    with suppress(psutil.NoSuchProcess):
+        return process.status() != psutil.STATUS_ZOMBIE
+    return False
+
+
+async def freeze_worker(server):
+    """Wait for a worker and suspend it, so that its run never ends however fast the machine is."""
+    await wait_until(lambda: find_workers(server))
+    (worker,) = find_workers(server)
+    worker.suspend()
+    return worker
+
+
+@on_both_servers
+def test_huge_runs_delay_nothing_else_from_their_address_and_stop_when_abandoned(start_server, tmp_path):
+    async def attack(server):
+        async with open_lecture(server.port) as lecture:
+            await lecture.admit(1, server.port)
+            requests = attacks.start(server, attacks.ATTACKS["16 huge runs"])
+            worker = await freeze_worker(server)
+
+            await lecture.advance("showing", step=1)
+            await lecture.advance("voting")
+            await lecture.students[0].vote(item=0)
+            for url in ("/retries", "/playground?jobs=3", "/troubleshoot/too-few-workers"):
+                await Browser(server.port).request(url)
+            assert find_workers(server) == [worker]
+
+            await attacks.stop(requests)
+            await wait_until(lambda: not find_workers(server))
+
+    with start_server(str(tmp_path)) as server:
+        asyncio.run(attack(server))
+
+
+@on_both_servers
+@pytest.mark.parametrize("signal_number", [signal.SIGTERM, signal.SIGKILL], ids=["SIGTERM", "SIGKILL"])
+def test_no_process_outlives_the_server(start_server, signal_number, tmp_path, monkeypatch):
+    async def stop_during_a_run(server):
+        requests = attacks.start(server, attacks.Attack(attacks.HUGE_RUN, requests=2))
+        await wait_until(lambda: any(worker.num_threads() > 1 for worker in find_workers(server)))
+        processes = [server.process, *server.process.children(recursive=True)]
+        server.process.send_signal(signal_number)
+        await wait_until(lambda: not any(map(is_running, processes)))
+        await attacks.stop(requests)
+
+    with start_server(str(tmp_path)) as server:
+        asyncio.run(stop_during_a_run(server))
+
+
+@on_both_servers
+def test_head_sends_no_body(start_server, tmp_path):
+    urls = ["/retries/stream", "/retries/run.json", "/retries"]
+    requests = [f"HEAD {url} HTTP/1.1\r\nHost: x\r\n\r\n" for url in urls]
+    last = "GET /healthz HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"
+    with start_server(str(tmp_path)) as server:
+        *heads, body = exchange(server, "".join([*requests, last])).split(b"\r\n\r\n")
+
+    assert [head[:12] for head in heads] == [b"HTTP/1.1 200"] * 4
+    assert body == b"ok\n"
+
+
+@pytest.mark.parametrize(
+    "framing",
+    [
+        "Content-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
+        "Content-Length: 0\r\nContent-Length: 60\r\n\r\n",
+        "Content-Length: +0\r\n\r\n",
+        "Content-Length : 60\r\n\r\n",
+        "Transfer-Encoding: xchunked\r\n\r\n",
+        "Transfer-Encoding: chunked, identity\r\n\r\n",
+    ],
+)
+def test_gunicorn_does_not_answer_a_smuggled_request(gunicorn, framing):
+    smuggled = "GET /healthz HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"
+
+    assert b"HTTP/1.1 200" not in exchange(gunicorn, f"POST /join HTTP/1.1\r\nHost: x\r\n{framing}{smuggled}")
+
+
+def test_after_sigterm_readiness_fails_while_requests_are_still_served_and_logged_as_json(tmp_path):
+    log = tmp_path / "log"
+    with start_gunicorn(str(tmp_path), log=log, LOG_FORMAT="json", SHUTDOWN_DELAY_S="600") as server:
+        server.process.terminate()
+        while status_of(server, "GET", "/readyz") == 200:
+            time.sleep(0.01)
+        assert status_of(server, "POST", "/quiz") == 303
+        asyncio.run(wait_until(lambda: "/quiz" in log.read_text()))
+
+    entries = [json.loads(line) for line in log.read_text().splitlines()]
+    requests = [(entry["client"], entry["url"], entry["status"]) for entry in entries if "url" in entry]
+    assert requests[-2:] == [("192.0.2.7", "/readyz", 503), ("192.0.2.7", "/quiz", 303)]
+    assert any(str(tmp_path) in entry["message"] for entry in entries), "the database is named at startup"
+
+
+@pytest.mark.parametrize(
+    ("name", "value"), [("DATABASE", "mysql://lab:hunter2@localhost/lab"), ("TRUSTED_PROXIES", "many")]
+)
+def test_gunicorn_exits_without_a_traceback_if_a_setting_is_wrong(name, value):
+    env = os.environ | {f"QUEUE_LAB_{name}": value}
+    result = subprocess.run([*GUNICORN, "--bind", "127.0.0.1:0"], env=env, capture_output=True, text=True, timeout=60)
+
+    assert result.returncode == 4
+    assert "queue-lab: " in result.stderr
+    assert "Traceback" not in result.stderr
+    assert "hunter2" not in result.stderr
