@@ -11,7 +11,7 @@ from werkzeug.routing import BaseConverter
 
 from lessons.catalog import contents
 from webapp.classroom import service
-from webapp.classroom.views import instructor, student
+from webapp.classroom.views import instructor, plans, student
 from webapp.config import find_misspelled_variables, load_config
 from webapp.db import extension as database
 from webapp.http import assets, compression, errors, limits, security, sse
@@ -108,6 +108,7 @@ def _load_lucide() -> dict[str, Any]:
 
 def _register_blueprints(app: Flask) -> None:
     app.register_blueprint(instructor.bp)
+    app.register_blueprint(plans.bp)
     app.register_blueprint(student.bp)
     app.register_blueprint(glossary.bp)
     app.register_blueprint(health.bp)

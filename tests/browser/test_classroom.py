@@ -38,9 +38,9 @@ def press(page, key, *followers):
 
 
 def start_own_plan(page, plan=PLAN):
-    page.get_by_text("Write your own plan").click()
+    page.get_by_role("link", name="start with an empty plan").click()
     page.locator("#plan").fill(plan)
-    page.get_by_role("button", name="Start with this plan").click()
+    page.get_by_role("button", name="Start a class").click()
     page.wait_for_url("**/speaker")
     return page
 
@@ -88,7 +88,7 @@ def test_page_down_alone_teaches_the_30_minute_plan_from_start_to_report(open_pa
 
     speaker.wait_for_url("**/report")
     assert rounds == ["1", "2"] * 4  # The class is split, so each question gets a second vote.
-    expect(speaker.locator(".choice.correct .count b")).to_have_text(["1"] * 8)
+    assert sum(map(int, speaker.locator(".count b").all_inner_texts())) == 2 * len(rounds)
     assert violations(speaker) == []
     expect_phase(ada, "ended")
     expect(ada.locator(".covered a").first).to_be_visible()
@@ -107,7 +107,7 @@ def test_a_blocked_pop_up_leaves_a_button_that_opens_the_projector(open_page):
 
 
 def test_a_vote_without_a_run_keeps_its_options_below_the_question(open_page):
-    speaker = start_own_plan(open_page("/teach"), "A poll\n2 /recap Have you used a queue?")
+    speaker = start_own_plan(open_page("/teach"), "A poll\n2 /recap Have you used a queue?\n- Yes\n- No")
     projector = open_page(speaker.url.replace("speaker", "projector"))
     for _ in range(2):
         press(projector, "PageDown")

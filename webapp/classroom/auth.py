@@ -17,10 +17,11 @@ from webapp.http.urls import link
 from webapp.logs import warn_once
 
 SIGN_IN_COOKIE = "instructor_sign_in"  # Proves that the browser has entered the instructor key.
-INSTRUCTOR_COOKIE = "instructor"  # Controls the rooms that were opened with it.
+INSTRUCTOR_COOKIE = "instructor"  # Controls the rooms that were opened with it, and lists its plans.
 REMOTE_COOKIE = "remote"  # Controls one room, and is sent only to that room's URLs.
 STUDENT_COOKIE = "student"
 COOKIE_LIFETIME_S = 30 * 24 * 3600
+INSTRUCTOR_LIFETIME_S = 400 * 24 * 3600  # Next year's course still finds its plans. Browsers allow no longer.
 # Sign-in is not rate limited, because a student on the same network could use the limit to lock the instructor out.
 # The key has to be too long to guess instead.
 MIN_KEY_LENGTH = 16
@@ -53,11 +54,16 @@ def sign_in(key: str) -> bool:
 def may_control(room: Room) -> bool:
     """Return whether this browser may control a room and see its notes and report."""
     is_owner = hmac.compare_digest(room.instructor_hash, read_identity(INSTRUCTOR_COOKIE))
-    return is_owner or is_class_laptop() or _is_remote_token(room, request.cookies.get(REMOTE_COOKIE, ""))
+    return is_owner or is_class_laptop() or is_paired(room)
+
+
+def is_paired(room: Room) -> bool:
+    """Return whether this browser has been given a room's remote token."""
+    return _is_remote_token(room, request.cookies.get(REMOTE_COOKIE, ""))
 
 
 def derive_remote_token(room: Room) -> str:
-    """Return the token that lets a phone control this room, and no other. Resetting the room's access changes it."""
+    """Return the token that lets a browser control this room, and no other. Resetting the room's access changes it."""
     message = f"remote {room.id} {room.invite}".encode()
     return hmac.new(get_database().secret_key(), message, "sha256").hexdigest()[:32]
 
@@ -97,9 +103,8 @@ def set_cookie(name: str, value: str, path: str = "/") -> None:
     @after_this_request
     def add_cookie(response: Response) -> Response:
         secure = request.is_secure or request.headers.get("Origin", "").startswith("https:")
-        response.set_cookie(
-            name, value, COOKIE_LIFETIME_S, path=link(path), httponly=True, samesite="Lax", secure=secure
-        )
+        lifetime_s = INSTRUCTOR_LIFETIME_S if name == INSTRUCTOR_COOKIE else COOKIE_LIFETIME_S
+        response.set_cookie(name, value, lifetime_s, path=link(path), httponly=True, samesite="Lax", secure=secure)
         return response
 
 

@@ -1,45 +1,35 @@
-"""Parse lesson plans, which instructors write as plain text.
+"""Resolve the text of a lesson plan against the lesson. `plan_syntax` describes the text.
 
-The first line is the title. Each line that starts with a digit begins an item:
-
-    MINUTES [optional] slide
-    MINUTES [optional] [work] [goals=COUNT] [steps=STEP,STEP] URL [QUESTION]
-
-Below it, a line that starts with "#" is the item's title, and lines that start with ">" are Markdown for the projector.
-All other lines are speaker notes.
-
-`work` ends the item with a work period, and `goals` says how many of the page's goals finish it. Next visits a run's
+`work` ends an item with a work period, and `goals` says how many of the page's goals finish it. Next visits a run's
 named steps and its last step, unless `steps` lists others or is "all".
-
-See `poll_questions.build_question` for QUESTION.
 """
 
+from collections import Counter
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-import mistune
 from markupsafe import escape
 
 from lessons.authoring import params
-from lessons.catalog import excerpts
-from webapp.classroom import locations
+from webapp.classroom import locations, poll_questions
 from webapp.classroom.locations import InvalidLocationError, Location
-from webapp.classroom.models import Plan, PlanItem
-from webapp.classroom.poll_questions import InvalidQuestionError, build_question
+from webapp.classroom.models import Plan, PlanItem, PollQuestion
+from webapp.classroom.plan_syntax import (
+    ITEM_SYNTAX,
+    MAX_SCREEN_CHARACTERS,
+    Block,
+    InvalidItemError,
+    ItemLine,
+    split_blocks,
+)
+from webapp.classroom.poll_questions import InvalidQuestionError
 
 MAX_CHARACTERS = 100_000
-MAX_SCREEN_CHARACTERS = 1_000
 MAX_ITEMS = 60
-# Parsing records every run, so it stops as soon as their combined length passes this.
+# Checking a plan records every run, so it stops as soon as one of these is exceeded.
 MAX_TOTAL_STEPS = 20_000
-ITEM_SYNTAX = 'Write the minutes, then "slide" or a URL, as in "5 /redelivery?step=crash"'
-
-# The lesson's own renderer isn't used here, because its directives read source files.
-_render_markdown = mistune.create_markdown(escape=True, plugins=["table"])
-
-
-class InvalidItemError(ValueError):
-    """An item is malformed. The message says why."""
+MAX_PLAYGROUND_RUNS = 8
+MAX_INVALID_URLS = 2  # Each may have recorded a long run before it failed.
 
 
 @dataclass(frozen=True)
@@ -52,134 +42,126 @@ class Summary:
 
 
 @dataclass
-class _Block:
-    """The opening of a plan or one of its items: a first line, and the lines below it."""
+class Entry:
+    """An item's text, and as much as could be resolved from it. It has either an `item` or a `problem`."""
 
-    line_number: int
-    line: str = ""
-    title: str = ""
-    screen: list[str] = field(default_factory=list)
-    notes: list[str] = field(default_factory=list)
+    block: Block
+    line: ItemLine | None = None
+    location: Location | None = None
+    item: PlanItem | None = None
+    problem: params.FieldError | None = None
 
-    @property
-    def minutes(self) -> int | None:
-        word = self.line.split()[0]
-        return int(word) if word.isdecimal() and len(word) <= 3 else None
 
-    @property
-    def screen_text(self) -> str:
-        return "\n".join(self.screen)
+@dataclass
+class Review:
+    """A checked plan, which may have mistakes. The field of each problem is "line NUMBER"."""
 
-    @property
-    def html(self) -> str:
-        return str(_render_markdown(self.screen_text[:MAX_SCREEN_CHARACTERS]))
+    opening: Block
+    entries: list[Entry] = field(default_factory=list)
+    problems: list[params.FieldError] = field(default_factory=list)
 
     @property
-    def notes_text(self) -> str:
-        return "\n".join(self.notes).strip()
-
-
-def read_bundled_plans() -> dict[str, str]:
-    """Return the text of each plan that comes with the lesson, by name."""
-    return {path.stem: read_plan_file(path) for path in sorted((excerpts.LESSONS / "plans").glob("*.txt"))}
+    def minutes(self) -> int:
+        return sum(entry.block.minutes or 0 for entry in self.entries)
 
 
 def read_plan_file(path: str | Path) -> str:
-    """Return a file's text, reading no more than `parse` needs to reject it as too long. Raises OSError."""
-    with Path(path).open(encoding="utf-8", errors="replace") as file:
+    """Return a file's text, reading no more than the parser needs to reject it as too long. Raises OSError."""
+    with Path(path).open(encoding="utf-8-sig", errors="replace") as file:
         return file.read(MAX_CHARACTERS + 1)
 
 
 def summarize(text: str) -> Summary:
     """Return a plan's title, opening text and length, without checking it or recording its runs."""
-    opening, blocks = _split_blocks(text)
+    opening, blocks = split_blocks(text[:MAX_CHARACTERS])
     return Summary(opening.title, opening.html, sum(block.minutes or 0 for block in blocks))
 
 
 def parse(text: str) -> Plan:
-    """Parse a plan and resolve its URLs and questions. Raises params.ValidationError, listing the invalid items."""
-    opening, blocks = _split_blocks(text)
-    _check_size(text, opening, blocks)
-    items, problems = [], []
-    run_lengths: dict[str, int] = {}
+    """Parse a plan and resolve its URLs and questions. Raises params.ValidationError, listing the invalid lines."""
+    checked = review(text)
+    if checked.problems:
+        raise params.ValidationError(tuple(checked.problems))
+    opening = checked.opening
+    items = tuple(entry.item for entry in checked.entries if entry.item)
+    return Plan(opening.title, opening.notes_text, items, opening.html)
+
+
+def review(text: str) -> Review:
+    """Resolve as many of a plan's items as possible, and list its mistakes."""
+    opening, blocks = split_blocks(text[:MAX_CHARACTERS])
+    if problem := _check_outline(text, opening, blocks):
+        return Review(opening, problems=[problem])
+    checked = Review(opening)
+    correct_letters: Counter[str] = Counter()
     for block in blocks:
-        try:
-            minutes, flags, url, question = _split_line(block)
-            if url == "slide":
-                items.append(_build_slide(block, minutes, flags, question))
-                continue
-            location = locations.resolve(url)
-            run_lengths[location.url] = location.stops[-1]
-            items.append(_build_item(block, minutes, flags, location, question))
-        except (InvalidItemError, InvalidQuestionError) as error:
-            problems.append(_problem(block.line_number, f"is invalid. {error}"))
-        except InvalidLocationError as error:
-            problems.append(_problem(block.line_number, f"has an invalid URL. {error}"))
-            break  # It may have recorded a long run before failing, and that run's length is unknown.
-        if sum(run_lengths.values()) > MAX_TOTAL_STEPS:
-            message = f"takes the plan's runs over {MAX_TOTAL_STEPS:,} steps in total. Use fewer or shorter runs"
-            problems.append(_problem(block.line_number, message))
+        entry = _resolve(block, correct_letters)
+        checked.entries.append(entry)
+        if entry.problem:
+            checked.problems.append(entry.problem)
+        if entry.item and entry.item.question:
+            correct_letters.update(option.letter for option in entry.item.question.options if option.correct)
+        if excess := _check_budget(checked.entries):
+            checked.problems.append(_problem(block.line_number, excess))
             break
-    if problems:
-        raise params.ValidationError(tuple(problems))
-    return Plan(opening.title, opening.notes_text, tuple(items), opening.html)
+    return checked
 
 
-def _split_blocks(text: str) -> tuple[_Block, list[_Block]]:
-    """Return the opening and the items of a plan."""
-    opening = block = _Block(1)
-    items = []
-    for line_number, line in enumerate(text.splitlines(), start=1):
-        expects_title = block is opening and not opening.title
-        if line[:1].isdigit() and (not expects_title or " /" in line):  # A title may start with a digit too.
-            block = _Block(line_number, line)
-            items.append(block)
-        elif expects_title or line.startswith("#"):
-            block.title = line.strip("# \t")
-        elif line.startswith(">"):
-            block.screen.append(line[1:].removeprefix(" "))
-        else:
-            block.notes.append(line.strip())
-    return replace(opening, title=opening.title or "Untitled class"), items
-
-
-def _check_size(text: str, opening: _Block, blocks: list[_Block]) -> None:
-    crowded = [block for block in (opening, *blocks) if len(block.screen_text) > MAX_SCREEN_CHARACTERS]
+def _check_outline(text: str, opening: Block, blocks: list[Block]) -> params.FieldError | None:
     if len(text) > MAX_CHARACTERS:
-        line_number = text.count("\n", 0, MAX_CHARACTERS) + 1
-        problem = _problem(line_number, f"takes the plan over {MAX_CHARACTERS:,} characters")
-    elif not blocks:
-        problem = _problem(len(text.splitlines()) + 1, f"must be the plan's first item. {ITEM_SYNTAX}")
-    elif len(blocks) > MAX_ITEMS:
-        problem = _problem(blocks[MAX_ITEMS].line_number, f"takes the plan over {MAX_ITEMS} items")
-    elif crowded:
-        problem = _problem(crowded[0].line_number, f"puts over {MAX_SCREEN_CHARACTERS:,} characters on one screen")
-    else:
-        return
-    raise params.ValidationError((problem,))
+        return _problem(text.count("\n", 0, MAX_CHARACTERS) + 1, f"takes the plan over {MAX_CHARACTERS:,} characters")
+    if opening.questions:
+        return _problem(
+            opening.questions[0].line_number, 'has a question before the first item. Put "2 slide" above it'
+        )
+    if not blocks:
+        return _problem(len(text.splitlines()) + 1, f"must be the plan's first item. {ITEM_SYNTAX}")
+    if len(blocks) > MAX_ITEMS:
+        return _problem(blocks[MAX_ITEMS].line_number, f"takes the plan over {MAX_ITEMS} items")
+    for block in (opening, *blocks):
+        if len(block.screen_text) > MAX_SCREEN_CHARACTERS:
+            return _problem(block.line_number, f"puts over {MAX_SCREEN_CHARACTERS:,} characters on one screen")
+    return None
 
 
-def _split_line(block: _Block) -> tuple[int, list[str], str, str]:
-    """Return an item's minutes, its flags, its URL or "slide", and its question."""
-    words = block.line.split()[1:]
-    index = next((index for index, word in enumerate(words) if "/" in word or word == "slide"), None)
-    if index is None or block.minutes is None:
-        raise InvalidItemError(f"{ITEM_SYNTAX}. Indent a note that starts with a digit")
-    return block.minutes, [word for word in words[:index] if word != "min"], words[index], " ".join(words[index + 1 :])
+def _check_budget(entries: list[Entry]) -> str:
+    """Return why no more items should be resolved after these, or an empty string."""
+    runs = {entry.location.url: entry.location.stops[-1] for entry in entries if entry.location}
+    if sum(runs.values()) > MAX_TOTAL_STEPS:
+        return f"takes the plan's runs over {MAX_TOTAL_STEPS:,} steps in total. Use fewer or shorter runs"
+    if sum(url.startswith("/playground") for url in runs) > MAX_PLAYGROUND_RUNS:
+        return f"takes the plan over {MAX_PLAYGROUND_RUNS} playground runs"
+    if sum(bool(entry.line and not entry.location) for entry in entries) > MAX_INVALID_URLS:
+        return "is the last line that was checked. Fix the invalid URLs to check the rest"
+    return ""
 
 
-def _build_slide(block: _Block, minutes: int, flags: list[str], rest: str) -> PlanItem:
-    if rest or set(flags) - {"optional"} or not block.title:
+def _resolve(block: Block, correct_letters: Counter[str]) -> Entry:
+    entry = Entry(block)
+    try:
+        entry.line = line = block.parse_line()
+        entry.location = location = locations.SLIDE if line.target == "slide" else locations.resolve(line.target)
+        item = _build_item(block, line, location)
+        question = _build_question(block, line, location, item, correct_letters)
+        entry.item = _add_question(item, question) if question else item
+    except InvalidItemError as error:
+        entry.problem = _problem(block.line_number, f"is invalid. {error}")
+    except InvalidLocationError as error:
+        entry.problem = _problem(block.line_number, f"has an invalid URL. {error}")
+    except InvalidQuestionError as error:
+        line_number = block.questions[-1].line_number if block.questions else block.line_number
+        entry.problem = _problem(line_number, f"has an invalid question. {error}")
+    return entry
+
+
+def _build_item(block: Block, line: ItemLine, location: Location) -> PlanItem:
+    title = block.title or location.title or ("A question" if block.questions or line.question else "")
+    if not location.url and (set(line.flags) - {"optional"} or not title):
         raise InvalidItemError('Write a slide as "MINUTES [optional] slide", with "# Title" on the next line')
-    return PlanItem(block.title, "", minutes, is_optional=bool(flags), html=block.html, notes=block.notes_text)
-
-
-def _build_item(block: _Block, minutes: int, flags: list[str], location: Location, question_text: str) -> PlanItem:
-    question = build_question(question_text, location) if question_text else None
     # Students do the run themselves in a work period, so the projector doesn't play it for them first.
-    stops = set() if "work" in flags else {*location.key_steps.values(), location.stops[-1]}
+    stops = set() if "work" in line.flags else {*location.key_steps.values(), location.stops[-1]}
     goals = location.goals
-    for flag in flags:
+    for flag in line.flags:
         if flag.startswith("steps="):
             stops = _parse_steps(flag.removeprefix("steps="), location)
         elif flag.startswith("goals="):
@@ -188,24 +170,38 @@ def _build_item(block: _Block, minutes: int, flags: list[str], location: Locatio
             raise InvalidItemError(
                 f'Use work, optional, goals= or steps= before the URL, not "{params.truncate(flag)}"'
             )
-    stops |= {location.stops[0], location.step}
-    if question:
-        stops |= {question.asked_at, question.shown_at}
     return PlanItem(
-        title=block.title or location.title,
+        title=title,
         url=location.url,
-        minutes=minutes,
+        minutes=line.minutes,
         first_step=location.step,
-        stops=tuple(sorted(stops)),
-        question=question,
-        is_activity="work" in flags,
-        is_optional="optional" in flags,
+        stops=tuple(sorted({*stops, location.stops[0], location.step})),
+        is_activity="work" in line.flags,
+        is_optional="optional" in line.flags,
         has_code=location.has_code,
-        html=block.html or f"<p>{escape(location.summary)}</p>",
+        html=block.html or (f"<p>{escape(location.summary)}</p>" if location.summary else ""),
         notes=block.notes_text,
         exercise=location.exercise,
         goals=goals,
     )
+
+
+def _build_question(
+    block: Block, line: ItemLine, location: Location, item: PlanItem, correct_letters: Counter[str]
+) -> PollQuestion | None:
+    if len(block.questions) + bool(line.question) > 1:
+        raise InvalidQuestionError('An item can have only one. Put "2 slide" on a line above this question')
+    if block.questions:  # The instructor's own options stay in the order that they were written in.
+        own = block.questions[0]
+        return poll_questions.write_question(own.prompt, own.options, item.first_step, item.last_step)
+    if line.question:
+        return poll_questions.balance(poll_questions.find_question(line.question, location), correct_letters)
+    return None
+
+
+def _add_question(item: PlanItem, question: PollQuestion) -> PlanItem:
+    stops = tuple(sorted({*item.stops, question.asked_at, question.shown_at}))
+    return replace(item, question=question, stops=stops, html=item.html or question.html)
 
 
 def _parse_steps(text: str, location: Location) -> set[int]:
@@ -234,4 +230,5 @@ def _parse_goals(text: str, location: Location) -> tuple[str, ...]:
 
 
 def _problem(line_number: int, message: str) -> params.FieldError:
-    return params.invalid_value(f"line {line_number}", "", ITEM_SYNTAX, reason=message)
+    problem = params.invalid_value(f"line {line_number}", "", ITEM_SYNTAX, reason=message)
+    return replace(problem, form_message=f"Line {line_number} {message}")

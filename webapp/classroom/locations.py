@@ -1,5 +1,6 @@
 """Resolve lesson URLs and render them for a class. No other classroom module knows the stage."""
 
+import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from urllib.parse import parse_qsl, urlsplit
@@ -10,17 +11,33 @@ from werkzeug.datastructures import MultiDict
 from werkzeug.exceptions import NotFound
 
 from lessons.authoring import params
+from lessons.authoring.diagram import Diagram
+from lessons.authoring.outcome import Outcome
 from lessons.authoring.predictions import Prediction
 from lessons.catalog import contents
+from webapp.classroom.models import add_step
+from webapp.classroom.plan_syntax import URL_STARTS
 from webapp.http.exceptions import NotFoundError
 from webapp.http.urls import without_root
-from webapp.runs.query import find_chapter, find_exercise, parse_comparison_query, parse_view_query
+from webapp.playground.presets import EXAMPLES
+from webapp.playground.rendering import PlaygroundView, view_of
+from webapp.playground.settings_parser import parse_setup
+from webapp.playground.verdict import Verdict
+from webapp.runs.query import (
+    PLAYBACK_FIELDS,
+    find_chapter,
+    find_exercise,
+    parse_comparison_query,
+    parse_position,
+    parse_view_query,
+)
 from webapp.stage.comparison import ComparisonView
 from webapp.stage.svg import render_diagram
 from webapp.stage.templating import render
 from webapp.stage.view_state import ViewState, build_url
 
 MAX_URL_LENGTH = 1_000  # The handout has to fit it into a QR code.
+PLAYGROUND_STOPS = 8
 
 
 class InvalidLocationError(ValueError):
@@ -45,48 +62,94 @@ class Location:
     exercise: str = ""
     goals: tuple[str, ...] = ()
 
+    def url_at(self, step: int) -> str:
+        """Return the URL of a step of this page's run."""
+        return add_step(self.url, step)
+
+
+@dataclass(frozen=True)
+class Frame:
+    """One step of one run. Only the two frames of a comparison have a `title`."""
+
+    step: int
+    now_ms: int
+    caption: str
+    outcome: Outcome | Verdict
+    diagram: Diagram
+    title: str = ""
+
+
+SLIDE = Location("", "")
+
 
 def resolve(url: str) -> Location:
-    """Return the page at a URL, recording its run if necessary. Raises InvalidLocationError."""
-    not_a_page = "Use the path of a lesson page, such as /redelivery?step=crash"
-    if len(url) > MAX_URL_LENGTH or not url.startswith("/") or url.startswith("//"):
+    """Return the page at a path or at a URL from the address bar, recording its run. Raises InvalidLocationError."""
+    not_a_page = "Paste the URL of a lesson page, or write its path, such as /redelivery"
+    if len(url) > MAX_URL_LENGTH or not url.startswith(URL_STARTS) or url.startswith("//"):
         raise InvalidLocationError(not_a_page)
     try:
-        return _resolve(*_split(without_root(url)))
+        return _resolve(*_split(url))
     except (NotFoundError, params.ValidationError) as error:
         raise InvalidLocationError(" ".join(str(error).split()).rstrip(".")) from error
     except (ValueError, NotFound) as error:
         raise InvalidLocationError(not_a_page) from error
 
 
-def render_stage(url: str, panel: str | None = None) -> Markup:
-    """Render the step at `url` without controls, so that nobody can step ahead. `panel` is "log" or "code"."""
+def find_frames(url: str) -> list[Frame]:
+    """Return the step at `url`: one frame, or two for a comparison."""
     view = _parse_view(*_split(url))
-    sides = view.sides if isinstance(view, ComparisonView) else [("", view)]
-    panel_html = render(f"tabs/{panel}.html", view=view) if panel else ""
-    context = {"sides": sides, "panel": panel, "panel_html": panel_html, "render_diagram": render_diagram}
-    return Markup(render_template("classroom/_run.html", **context))
+    if isinstance(view, PlaygroundView):
+        return [Frame(view.step, view.frame.at_ms, view.row.caption, view.outcome, view.diagram)]
+    frames = []
+    for title, side in view.sides if isinstance(view, ComparisonView) else [("", view)]:
+        caption, diagram = side.run.caption(side.step), side.scenario.diagram(side.moment)
+        frames.append(Frame(side.step, side.moment.now_ms, caption, side.outcome, diagram, title))
+    return frames
+
+
+def render_stage(url: str, panel: str | None = None, is_voting: bool = False, id_prefix: str = "") -> Markup:
+    """Render the step at `url` without controls, so that nobody can step ahead. `panel` is "log" or "code".
+
+    While the class `is_voting`, the outcome so far is left out, because it hints at the answer. A page with
+    several stages gives each an `id_prefix`.
+    """
+    panel_html = render(f"tabs/{panel}.html", view=_parse_view(*_split(url))) if panel else ""
+    context = {"frames": find_frames(url), "panel": panel, "panel_html": panel_html, "is_voting": is_voting}
+    return Markup(render_template("classroom/_run.html", **context, id_prefix=id_prefix, render_diagram=render_diagram))
 
 
 def describe_step(url: str) -> str:
     """Return the caption of the step at `url`. A comparison has the captions of both runs."""
-    view = _parse_view(*_split(url))
-    sides = [side for _, side in view.sides] if isinstance(view, ComparisonView) else [view]
-    return " / ".join(side.run.caption(side.step) for side in sides)
+    return " / ".join(frame.caption for frame in find_frames(url))
 
 
 def _split(url: str) -> tuple[str, MultiDict[str, str]]:
+    """Return a URL's path and query. The host is ignored, so a plan from one server works on another."""
     parts = urlsplit(url)
-    return parts.path.strip("/"), MultiDict(parse_qsl(parts.query, keep_blank_values=True))
+    return without_root(parts.path).strip("/"), MultiDict(parse_qsl(parts.query, keep_blank_values=True))
 
 
-def _parse_view(path: str, query: MultiDict[str, str]) -> ViewState | ComparisonView:
+def _parse_view(path: str, query: MultiDict[str, str]) -> ViewState | ComparisonView | PlaygroundView:
+    if path == "playground":
+        settings = {name: text for name, text in query.items() if name not in PLAYBACK_FIELDS}
+        view = view_of(parse_setup(settings or EXAMPLES[0].settings)).at(1)
+        return replace(view, **parse_position(view, query, {}))
     if path.endswith("/compare"):
         return parse_comparison_query(path.removesuffix("/compare"), query)
     return parse_view_query(path, query)
 
 
+def _resolve_playground(query: MultiDict[str, str]) -> Location:
+    """A playground run has no named steps, so Next visits a few that are evenly spaced."""
+    view = _parse_view("playground", query)
+    spaced = view.stops[:: math.ceil(len(view.stops) / PLAYGROUND_STOPS)]
+    url = build_url(view.path, view.run_query)
+    return Location(url, "A simulation", "", view.step, view.stops, {str(step): step for step in spaced})
+
+
 def _resolve(path: str, query: MultiDict[str, str]) -> Location:
+    if path == "playground":
+        return _resolve_playground(query)
     if path.startswith("practice/"):
         exercise = find_exercise(path.removeprefix("practice/"))
         return Location(f"/{path}", exercise.title, exercise.summary, exercise=exercise.slug)
@@ -94,7 +157,7 @@ def _resolve(path: str, query: MultiDict[str, str]) -> Location:
     slugs = [chapter.slug for chapter in contents.chapters()]
     if slug not in slugs:
         raise NotFoundError(
-            f'A plan can only show chapters and exercises, and "{params.truncate(slug)}" isn\'t one. '
+            f'A plan can only show chapters, exercises and the playground, and "{params.truncate(slug)}" isn\'t one. '
             f"The chapters are: {', '.join(slugs)}."
         )
     chapter = find_chapter(slug)
@@ -102,7 +165,7 @@ def _resolve(path: str, query: MultiDict[str, str]) -> Location:
         return Location(f"/{path}", chapter.title, chapter.summary)
     view = _parse_view(path, query)
     location = Location(build_url(view.path, view.run_query), chapter.title, chapter.summary, view.step, view.stops)
-    if isinstance(view, ComparisonView):
+    if not isinstance(view, ViewState):
         return location
     run = view.run
     return replace(

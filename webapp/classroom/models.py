@@ -37,7 +37,7 @@ class PollQuestion:
 
     @property
     def correct_letter(self) -> str | None:
-        """The letter of the correct option, or None for a question that the instructor wrote."""
+        """The letter of the first correct option, or None if the question has no right answer."""
         return next((option.letter for option in self.options if option.correct), None)
 
 
@@ -72,7 +72,7 @@ class PlanItem:
 
     def url_at(self, step: int) -> str:
         """Return the URL of a step of this item, without the application's prefix."""
-        return f"{self.url}{'&' if '?' in self.url else '?'}step={step}" if step else self.url
+        return add_step(self.url, step)
 
 
 @dataclass(frozen=True)
@@ -97,6 +97,11 @@ class Plan:
         """Rebuild a plan from the output of `to_json`."""
         data = json.loads(text)
         return cls(**data | {"items": tuple(_load_item(item) for item in data["items"])})
+
+
+def add_step(url: str, step: int) -> str:
+    """Return the URL of a step of the run at `url`. Step 0 is the page itself."""
+    return f"{url}{'&' if '?' in url else '?'}step={step}" if step else url
 
 
 def _load_item(data: dict[str, Any]) -> PlanItem:

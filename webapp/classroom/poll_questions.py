@@ -3,7 +3,11 @@
 Every student gets the same options in the same order, so neighbors can discuss "B".
 """
 
-from collections.abc import Iterable
+import random
+import re
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from string import ascii_uppercase
 
 from markupsafe import escape
@@ -16,31 +20,77 @@ from webapp.content import markdown
 
 DONT_KNOW = PollOption("?", "I don't know")
 DEFAULT_QUIZ_SEED = "1"
+MAX_OPTIONS = 6
+MAX_PROMPT_CHARACTERS = 300
+MAX_OPTION_CHARACTERS = 120
+CHECKBOX = re.compile(r"\[([ xX]?)\]\s*")
 
 
 class InvalidQuestionError(ValueError):
-    """A plan names a question that can't be asked there. The message says why."""
+    """A question is malformed, or can't be asked where the plan asks it. The message says why."""
 
 
-def build_question(text: str, location: Location) -> PollQuestion:
-    """Return the question that `text` names at a location. Raises InvalidQuestionError.
+def find_question(name: str, location: Location) -> PollQuestion:
+    """Return one of the lesson's questions. Raises InvalidQuestionError.
 
-    `text` is the name of one of the run's predictions, "quiz/NAME", "quiz/NAME/SEED", or a sentence ending in
-    a question mark. A sentence gets the options A to D, which the instructor explains aloud.
+    `name` is the name of one of the run's predictions, "quiz/NAME" or "quiz/NAME/SEED".
     """
-    if text.endswith("?"):
-        return PollQuestion(str(escape(text)), _letter([("", False, "")] * 4), location.step, location.step)
-    if text.startswith("quiz/"):
-        return _from_quiz(text, location.step)
-    return _from_prediction(text, location)
+    if name.startswith("quiz/"):
+        return _from_quiz(name, location.step)
+    return _from_prediction(name, location)
+
+
+def list_quiz_names() -> list[str]:
+    """Return the names of the quiz questions that can be polls."""
+    return [f"quiz/{question.name}" for question in quiz.questions().values() if question.kind == "choose"]
+
+
+def write_question(prompt: str, options: Sequence[str], first_step: int, last_step: int) -> PollQuestion:
+    """Return the instructor's own question, asked at `first_step`. Raises InvalidQuestionError.
+
+    An option that starts with "[x]" is correct. The run then plays to `last_step` before the answer is revealed.
+    """
+    if not 1 <= len(prompt) <= MAX_PROMPT_CHARACTERS:
+        raise InvalidQuestionError(f'Write a question of up to {MAX_PROMPT_CHARACTERS} characters after the "?"')
+    if not 2 <= len(options) <= MAX_OPTIONS:
+        raise InvalidQuestionError(
+            f'List 2 to {MAX_OPTIONS} options below the question, each as "- Text". Write "- [x] Text" for a right one'
+        )
+    answers = [_parse_option(option) for option in options]
+    shown_at = last_step if any(correct for _, correct, _ in answers) else first_step
+    return PollQuestion(str(escape(prompt)), _letter(answers), first_step, shown_at)
+
+
+def balance(question: PollQuestion, used: Counter[str]) -> PollQuestion:
+    """Rotate a question's options so that always voting for the same letter doesn't pay.
+
+    `used` counts how many times each letter has been correct so far in the plan. The answer goes to one of the least
+    used letters, chosen by the question's text, so a plan has the same letters every time that it's parsed.
+    """
+    options = [option for option in question.options if option != DONT_KNOW]
+    fewest = min(used[option.letter] for option in options)
+    candidates = [index for index, option in enumerate(options) if used[option.letter] == fewest]
+    target = random.Random(question.html).choice(candidates)
+    shift = next(index for index, option in enumerate(options) if option.correct) - target
+    rotated = options[shift:] + options[:shift]
+    return replace(question, options=_letter((option.text, option.correct, option.feedback) for option in rotated))
+
+
+def _parse_option(line: str) -> tuple[str, bool, str]:
+    checkbox = CHECKBOX.match(line)
+    text = line[checkbox.end() :] if checkbox else line
+    if not 1 <= len(text) <= MAX_OPTION_CHARACTERS:
+        raise InvalidQuestionError(f"Each option needs a text of up to {MAX_OPTION_CHARACTERS} characters")
+    return text, bool(checkbox and checkbox[1].strip()), ""
 
 
 def _from_prediction(name: str, location: Location) -> PollQuestion:
     predictions = {prediction.name: prediction for prediction in location.predictions}
     if name not in predictions:
-        allowed = ", ".join([*predictions, "quiz/NAME"])
+        allowed = " or ".join([*predictions, "quiz/NAME"])
         raise InvalidQuestionError(
-            f'This run has no prediction "{params.truncate(name)}". Use {allowed} or a sentence that ends in "?"'
+            f'This run has no question "{params.truncate(name)}". Use {allowed}, '
+            'or write your own on a line that starts with "?"'
         )
     prediction = predictions[name]
     if location.step > prediction.asked_at:
@@ -52,8 +102,7 @@ def _from_prediction(name: str, location: Location) -> PollQuestion:
 def _from_quiz(text: str, step: int) -> PollQuestion:
     name, _, seed = text.removeprefix("quiz/").partition("/")
     seed = seed or DEFAULT_QUIZ_SEED
-    names = [question.name for question in quiz.questions().values() if question.kind == "choose"]
-    if name not in names:
+    if f"quiz/{name}" not in (names := list_quiz_names()):
         raise InvalidQuestionError(f'There is no quiz question "{params.truncate(name)}". Use {", ".join(names)}')
     if not seed.isdecimal() or len(seed) > 6:
         raise InvalidQuestionError("The seed of a quiz question must be an integer from 0 to 999999")

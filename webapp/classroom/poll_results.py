@@ -7,7 +7,7 @@ from typing import Literal
 from webapp.classroom.flow import State
 from webapp.classroom.models import PollQuestion
 
-View = Literal["student", "projector", "speaker", "remote"]
+View = Literal["student", "projector", "speaker", "remote", "presentation"]
 PRIVATE_VIEWS: tuple[View, ...] = ("speaker", "remote")
 
 
@@ -31,7 +31,7 @@ class Tally:
         counts = self.counts(round)
         if question.correct_letter is None or not counts.total():
             return None
-        return counts[question.correct_letter] / counts.total()
+        return sum(counts[option.letter] for option in question.options if option.correct) / counts.total()
 
 
 @dataclass(frozen=True)

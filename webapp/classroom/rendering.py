@@ -4,6 +4,7 @@ Each view is made of fragments: elements with an ID, rendered from `templates/cl
 them all, and its stream resends the ones whose HTML has changed.
 """
 
+from collections import Counter
 from collections.abc import Iterator
 from contextlib import closing
 from typing import Any
@@ -13,7 +14,8 @@ from markupsafe import Markup
 from werkzeug.exceptions import NotFound
 
 from webapp.classroom import flow, locations, service
-from webapp.classroom.poll_results import PRIVATE_VIEWS, View, visible_results
+from webapp.classroom.models import Plan
+from webapp.classroom.poll_results import PRIVATE_VIEWS, Tally, View, visible_results
 from webapp.classroom.repository.rooms import Room
 from webapp.db import DatabaseUnavailable
 from webapp.http.connection import disconnect_when_stalled
@@ -57,25 +59,38 @@ def minutes_left(state: flow.State) -> int | None:
     return max((state.work_ends_at - service.now() + 59) // 60, 0)
 
 
-def _build_context(snapshot: service.Snapshot, view: View) -> dict[str, Any]:
-    room = snapshot.room
-    state, item = room.state, room.item
-    in_poll = state.phase in ("voting", "closed", "results")
-    shows_run = state.step > 0 and state.phase in ("showing", "voting", "closed")
-    panel = state.panel if view == "projector" and state.phase == "showing" else None
+def build_presentation_context(plan: Plan, state: flow.State, panel: str | None) -> dict[str, Any]:
+    """Return the context for showing a screen of a plan without a class."""
+    return _build_screen_context(plan, state, "presentation", Tally({}, Counter()), panel)
+
+
+def _build_screen_context(plan: Plan, state: flow.State, view: View, tally: Tally, panel: str | None) -> dict[str, Any]:
+    item = plan.items[state.item]
+    is_voting = state.phase in ("voting", "closed")
+    in_poll = is_voting or state.phase == "results"
+    shows_run = state.step > 0 and (is_voting or state.phase == "showing")
+    panel = panel if panel in flow.PANELS and item.has_code and state.phase == "showing" else None
     url = item.url_at(state.step)
     return {
         "view": view,
-        "room": room,
+        "plan": plan,
         "state": state,
         "item": item,
+        "poll": visible_results(view, item.question, state, tally) if item.question and in_poll else None,
+        "stage": _render_stage(root(), url, panel, is_voting) if shows_run and view != "remote" else "",
+        "caption": _describe_step(url) if shows_run and view == "remote" else "",
+    }
+
+
+def _build_context(snapshot: service.Snapshot, view: View) -> dict[str, Any]:
+    room, state = snapshot.room, snapshot.room.state
+    panel = state.panel if view == "projector" else None
+    return _build_screen_context(room.plan, state, view, snapshot.tally, panel) | {
+        "room": room,
         "moves": snapshot.moves,
         "attendance": snapshot.attendance,
         "activity": snapshot.activity,
-        "poll": visible_results(view, item.question, state, snapshot.tally) if item.question and in_poll else None,
         "advice": flow.advise(state, snapshot.votes),
-        "stage": _render_stage(root(), url, panel) if shows_run and "stage" in FRAGMENTS[view] else "",
-        "caption": _describe_step(url) if shows_run and view == "remote" else "",
         "next_caption": _describe_next_step(snapshot) if view in PRIVATE_VIEWS else "",
         "minutes_left": minutes_left(state),
         "minutes_elapsed": (service.now() - state.started_at) // 60 if state.started_at else 0,
@@ -96,9 +111,9 @@ def _describe_step(url: str) -> str:
 
 
 @cached(50)
-def _render_stage(prefix: str, url: str, panel: flow.Panel | None) -> Markup:
+def _render_stage(prefix: str, url: str, panel: str | None, is_voting: bool) -> Markup:
     """Render a step once for all viewers. `prefix` is only part of the cache key."""
-    return locations.render_stage(url, panel)
+    return locations.render_stage(url, panel, is_voting)
 
 
 @cached(50)

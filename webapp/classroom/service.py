@@ -4,7 +4,7 @@ import time
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
-from flask import Flask, current_app, request
+from flask import Flask, current_app, g, request
 from werkzeug.exceptions import Conflict, Forbidden, NotFound, TooManyRequests
 
 from lessons.authoring import params
@@ -12,7 +12,7 @@ from webapp.classroom import auth, flow, lesson_plans, report
 from webapp.classroom.broadcast import Broadcaster
 from webapp.classroom.models import Plan, PollQuestion
 from webapp.classroom.poll_results import Tally
-from webapp.classroom.repository import activities, polls, rooms
+from webapp.classroom.repository import activities, polls, rooms, saved_plans
 from webapp.classroom.repository.activities import ActivityCounts, Status
 from webapp.classroom.repository.rooms import Attendance, Room
 from webapp.db.extension import get_database
@@ -89,10 +89,30 @@ def take_snapshot(room_id: str) -> Snapshot:
 # Instructors
 
 
-def open_room(plan: Plan, instructor: str) -> str:
+def identify_instructor() -> str:
+    """Return the hash of this instructor's token. One that owns nothing is replaced, in case somebody planted it.
+
+    The result is remembered, so that a request that saves a plan and opens a room issues only one token.
+    """
+    if "instructor" in g:
+        return str(g.instructor)
+    instructor = auth.read_identity(auth.INSTRUCTOR_COOKIE)
+    with get_database().transaction() as connection:
+        is_known = rooms.list_rooms(connection, instructor, now()) or saved_plans.list_plans(connection, instructor)
+    g.instructor = (auth.ensure_identity if is_known else auth.issue_identity)(auth.INSTRUCTOR_COOKIE)
+    return str(g.instructor)
+
+
+def open_room(plan: Plan, instructor: str, saved_plan_id: str | None = None) -> str:
     """Open a room for the instructor with this token hash, and return its ID."""
     with get_database().transaction(write=True) as connection:
-        return rooms.create(connection, plan, instructor, now())
+        return rooms.create(connection, plan, instructor, now(), saved_plan_id)
+
+
+def list_rooms_of_plan(saved_plan_id: str) -> list[Room]:
+    """Return the rooms that were opened from a saved plan."""
+    with get_database().transaction() as connection:
+        return rooms.list_rooms_of_plan(connection, saved_plan_id, now())
 
 
 def list_rooms(instructor: str | None) -> list[Room]:

@@ -1,6 +1,7 @@
 // The projector, the speaker window and the remote. All three send the same commands.
 
 import { showStatus } from "../lib/status.js";
+import { listenForKeys } from "./keys.js";
 import { setUpProjector, watchProjector } from "./projector-window.js";
 import { post } from "./requests.js";
 import { listen, showConnectionProblem } from "./stream.js";
@@ -56,16 +57,7 @@ document.addEventListener("submit", (event) => {
 // A show of hands is saved as it's typed, because the next thing the instructor touches is the clicker.
 document.addEventListener("input", ({ target }) => target.closest("#class-hands form")?.requestSubmit());
 
-document.addEventListener("keydown", (event) => {
-  if (event.altKey || event.ctrlKey || event.metaKey) return;
-  if (event.target.closest("input") && !event.key.startsWith("Page")) return;
-  const key = event.key.length === 1 ? event.key.toLowerCase() : event.key;
-  const button = document.querySelector(`[data-keys~="${CSS.escape(key)}"]`);
-  if (!button) return;
-  event.preventDefault();
-  if (!event.repeat) button.click();
-});
-
+listenForKeys();
 if (isProjector) setUpProjector();
 if (document.body.matches(".speaker")) watchProjector();
 

@@ -11,18 +11,22 @@ function openChannel() {
   return new BroadcastChannel(`projector ${document.querySelector("#room-code").textContent}`);
 }
 
+export function setUpFullScreen() {
+  const button = document.querySelector("#full-screen");
+  button.hidden = !document.fullscreenEnabled;
+  button.addEventListener("click", () => {
+    if (document.fullscreenElement) document.exitFullscreen();
+    else document.documentElement.requestFullscreen();
+  });
+}
+
 export function setUpProjector() {
   const channel = openChannel();
   channel.addEventListener("message", ({ data }) => data === "ask" && channel.postMessage("open"));
   addEventListener("pagehide", () => channel.postMessage("closed"));
   channel.postMessage("open");
 
-  const fullScreen = document.querySelector("#full-screen");
-  fullScreen.hidden = !document.fullscreenEnabled;
-  fullScreen.addEventListener("click", () => {
-    if (document.fullscreenElement) document.exitFullscreen();
-    else document.documentElement.requestFullscreen();
-  });
+  setUpFullScreen();
 
   // The toolbar and the pointer only show while the mouse is moving.
   let timer;

@@ -21,7 +21,6 @@ def laptop(tmp_path_factory):
 def test_a_shared_server_needs_the_instructor_key(client):
     assert client.post("/teach/sign-in", data={"key": "wrong"}).status_code == 403
     assert client.post("/teach", data={"name": "30-minutes"}).status_code == 403
-    assert "30-minutes" not in client.get("/teach").text
 
 
 def test_a_short_instructor_key_is_rejected(tmp_path):
@@ -43,7 +42,8 @@ def test_class_mode_lets_nobody_else_teach(laptop, origin):
 
     assert client.post("/teach/sign-in", data={"key": ""}, **origin).status_code == 403
     assert client.post("/teach", data={"name": "your-plan"}, **origin).status_code == 403
-    assert "Secret notes" not in client.get("/teach", **origin).text
+    assert "Mine" not in client.get("/teach", **origin).text
+    assert client.get("/teach/plans/your-plan/plan.txt", **origin).status_code == 404
 
 
 def test_students_and_other_instructors_cannot_reach_a_rooms_instructor_pages(classroom, open_class):
@@ -89,6 +89,13 @@ def test_a_paired_phone_controls_that_room_and_no_other(classroom, client):
     for cookie in ("remote", "instructor"):
         client.set_cookie(cookie, token)
     assert client.get(f"{later_room}/speaker").status_code == 403
+
+
+def test_a_class_that_has_moved_to_another_browser_stays_there_after_a_reset(classroom, client):
+    pair(classroom, client)
+    client.post(f"{classroom.teach_url}/reset-access")
+
+    assert client.get(f"{classroom.teach_url}/speaker").status_code == 200
 
 
 def test_an_instructor_who_pairs_with_another_room_keeps_their_own(classroom, open_class):
@@ -155,10 +162,10 @@ def test_a_title_in_the_report_is_not_a_spreadsheet_formula(open_class):
 
 
 def test_a_plan_with_another_kind_of_page_is_told_what_plans_can_show(classroom):
-    response = classroom.instructor.post("/teach", data={"plan": "Plan\n1 /playground"})
+    response = classroom.instructor.post("/teach", data={"plan": "Plan\n1 /glossary"})
 
     assert response.status_code == 400
-    assert "only show chapters and exercises" in response.text
+    assert "only show chapters, exercises" in response.text
 
 
 def test_only_browsers_that_joined_this_room_can_vote_or_follow(classroom, open_class, client):

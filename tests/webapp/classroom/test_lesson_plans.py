@@ -2,18 +2,19 @@
 
 import subprocess
 import sys
+from collections import Counter
 
 import pytest
 
 from lessons import quiz
 from lessons.authoring import params
 from lessons.catalog import contents
-from webapp.classroom import lesson_plans, locations
+from webapp.classroom import lesson_plans, locations, plan_library
 from webapp.classroom.models import Plan
 
 ITEM = "5 /redelivery?step=crash receipts-after-a-crash"
 RUN = contents.scenario("redelivery").play()
-BUNDLED = lesson_plans.read_bundled_plans()
+BUNDLED = plan_library.read_bundled_plans()
 
 
 def problems(text):
@@ -86,16 +87,69 @@ def test_every_multiple_choice_quiz_template_can_be_a_poll():
     assert all(item.question.correct_letter for item in lesson_plans.parse(text).items)
 
 
-def test_the_instructors_own_question_is_escaped_and_has_no_correct_answer():
-    question = lesson_plans.parse("5 /redelivery <b>Who?").items[0].question
+@pytest.mark.parametrize("start", ["5 /redelivery\n? <b>Who?", "5 /redelivery <b>Who?", "5 slide\n?<b>Who?\n"])
+def test_the_instructors_own_question_has_their_options_in_their_order(start):
+    (item,) = lesson_plans.parse(f"Title\n{start}\n- Ada\n  * [x] Bola\n- [ ] Chidi\nA note.\n- Another note.").items
 
-    assert (question.html, question.correct_letter) == ("&lt;b&gt;Who?", None)
+    assert item.question.html == "&lt;b&gt;Who?"
+    assert [(option.text, option.correct) for option in item.question.options[:-1]] == [
+        ("Ada", False),
+        ("Bola", True),
+        ("Chidi", False),
+    ]
+    assert item.notes == "A note.\n- Another note."
+
+
+@pytest.mark.parametrize(("mark", "shown_at"), [("[x] ", RUN.last), ("", 1)])
+def test_a_run_plays_before_the_results_only_if_the_question_has_a_right_answer(mark, shown_at):
+    question = lesson_plans.parse(f"5 /redelivery\n? Which?\n- {mark}One\n- Two").items[0].question
+
+    assert (question.asked_at, question.shown_at, bool(question.correct_letter)) == (1, shown_at, bool(mark))
+
+
+def test_a_second_question_on_an_item_is_reported_at_its_own_line():
+    (message,) = problems(f"Title\n{ITEM}\nA note.\n? Which?\n- One\n- Two")
+
+    assert message.startswith("line 4 ")
+
+
+def test_right_answers_are_spread_evenly_over_the_letters_and_keep_their_feedback():
+    questions = [item.question for item in lesson_plans.parse(f"{ITEM}\n" * 9).items]
+
+    assert Counter(question.correct_letter for question in questions) == {"A": 3, "B": 3, "C": 3}
+    assert len({frozenset((o.text, o.correct, o.feedback) for o in question.options) for question in questions}) == 1
+
+
+@pytest.mark.parametrize("name", BUNDLED)
+def test_always_voting_for_one_letter_does_not_pay_in_a_bundled_plan(name):
+    questions = [item.question for item in lesson_plans.parse(BUNDLED[name]).items if item.question]
+    wins = Counter(option.letter for question in questions for option in question.options if option.correct)
+
+    assert max(wins.values()) <= len(questions) // 3 + 1
+
+
+@pytest.mark.parametrize(
+    ("pasted", "url"),
+    [
+        ("http://127.0.0.1:8000/redelivery?step=2&tab=code&view=present#stage", "/redelivery?step=2"),
+        ("5 https://lab.example.org/redelivery/short-lease?lease=9s", "/redelivery/short-lease?lease=9s&step=1"),
+        ("5 http://localhost:8000/playground?jobs=3&step=2#stage", "/playground?jobs=3&step=2"),
+    ],
+)
+def test_a_url_can_be_pasted_from_the_address_bar(pasted, url):
+    (item,) = lesson_plans.parse(f"Title\n{pasted}").items
+
+    assert item.url_at(item.first_step) == url
 
 
 @pytest.mark.parametrize(
     ("line", "hint"),
     [
-        ("5 https://elsewhere.example/redelivery", "invalid URL"),
+        ("5 ftp://elsewhere.example/redelivery", "invalid URL"),
+        ("https://elsewhere.example/an-article", "can only show"),
+        ("5 /playground?lease=soon", "lease"),
+        ("5 /redelivery Have you seen this?", "options"),
+        ("5 slide Which one?\n- [x]\n- Two", "text"),
         ("5 //elsewhere.example/redelivery", "invalid URL"),
         ("5 /no-such-chapter", "no-such-chapter"),
         ("5 /redelivery?step=999", "999"),
@@ -136,15 +190,15 @@ def test_a_line_of_slashes_does_not_freeze_the_parser():
     assert done.stdout.startswith("line 2 ")
 
 
-@pytest.mark.parametrize("suffix", ["", "&step=999999", " no-such-question"])
-def test_a_plan_records_at_most_one_run_beyond_its_step_budget(monkeypatch, suffix):
+@pytest.mark.parametrize(("suffix", "runs"), [("", 1), (" no-such-question", 1), ("&step=999999", 3)])
+def test_checking_a_plan_stops_recording_runs_at_its_budget(monkeypatch, suffix, runs):
     requested = []
     resolve = locations.resolve
     monkeypatch.setattr(locations, "resolve", lambda url: requested.append(url) or resolve(url))
     monkeypatch.setattr(lesson_plans, "MAX_TOTAL_STEPS", 5)
 
     assert problems("\n".join(f"1 /redelivery/short-lease?lease={count}s{suffix}" for count in range(3, 9)))
-    assert len(requested) == 1
+    assert len(requested) == runs
 
 
 def test_every_chapter_can_be_a_plan_item():

@@ -9,7 +9,7 @@ from bs4 import BeautifulSoup
 from werkzeug.exceptions import Conflict
 
 from lessons.authoring.scenario import Scenario
-from webapp.classroom import lesson_plans, locations, service
+from webapp.classroom import locations, plan_library, service
 from webapp.classroom.repository import rooms
 from webapp.db import DatabaseUnavailable
 from webapp.learners.repository import create_learner
@@ -33,7 +33,7 @@ def read_report(classroom):
 
 
 def test_next_alone_teaches_the_short_plan_from_lobby_to_report(open_class):
-    classroom = open_class(lesson_plans.read_bundled_plans()["30-minutes"])
+    classroom = open_class(plan_library.read_bundled_plans()["30-minutes"])
     student, phases = classroom.join(), set()
     while not (room := classroom.room).has_ended:
         if room.state.phase == "voting":
@@ -209,6 +209,41 @@ def test_students_get_no_notes_and_no_link_to_the_run_during_a_vote(classroom):
     assert "Private notes" in classroom.page("speaker")
 
 
+def test_the_class_sees_no_title_or_outcome_that_could_answer_a_question(open_class):
+    classroom = open_class("Spoiler one\n5 /redelivery receipts-after-a-crash\n# Spoiler two")
+    student = classroom.join()
+
+    for phase in ("showing", "voting", "closed"):
+        classroom.advance_to(phase)
+        pages = student.get(classroom.url).text + classroom.page("projector")
+        assert "Spoiler" not in pages
+        assert bool(select(pages, "[data-testid=outcome]")) == (phase == "showing")
+    classroom.press()
+    assert "Spoiler two" in classroom.page("projector")
+
+
+def test_the_instructors_own_question_gets_a_second_vote_and_is_in_the_report(open_class):
+    classroom = open_class("Plan\n2 slide\n? Who acks?\n- The queue\n- [x] The worker")
+    student = classroom.join()
+    for answer in "AB":
+        classroom.advance_to("voting")
+        assert "The worker" in classroom.page("projector")
+        classroom.vote(student, answer)
+        classroom.press()
+    classroom.advance_to("ended")
+
+    columns = ("question", "option text", "correct", "first vote", "second vote")
+    assert [read_report(classroom)[1][column] for column in columns] == ["Who acks?", "The worker", "yes", "0", "1"]
+
+
+def test_a_playground_run_can_be_shown_to_the_class(open_class):
+    classroom = open_class("Plan\n3 /playground?jobs=500&workers=5")
+    classroom.press()
+    classroom.press()
+
+    assert select(classroom.page("projector"), "[data-testid=diagram] svg")
+
+
 def test_students_get_a_link_to_the_run_only_after_its_vote(classroom):
     student = classroom.join()
     has_link = []
@@ -348,7 +383,7 @@ def test_the_report_stays_for_a_day_after_the_class_ends(classroom, clock, clien
 
 
 def test_the_csv_does_not_let_a_question_become_a_formula(open_class):
-    classroom = open_class("1 /recap =1+1?")
+    classroom = open_class("1 /recap =1+1?\n- Yes\n- No")
     classroom.advance_to("voting")
     classroom.vote(classroom.join(), "A")
     classroom.advance_to("ended")

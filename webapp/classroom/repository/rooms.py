@@ -63,15 +63,16 @@ class Attendance:
     joined: int
 
 
-def create(connection: Connection, plan: Plan, instructor_hash: str, now: int) -> str:
+def create(connection: Connection, plan: Plan, instructor_hash: str, now: int, saved_plan_id: str | None = None) -> str:
     """Open a room in the lobby phase and return its ID. Also deletes expired rooms."""
     delete_expired(connection, now)
     room_id = secrets.token_urlsafe(16)
+    values = (instructor_hash, saved_plan_id, plan.to_json(), State().to_json(), now, now + LIFETIME_S)
     while True:  # Retries only if the code is already taken.
         inserted = connection.execute(
-            "INSERT INTO rooms (id, code, instructor_hash, plan, state, moved_at, expires_at)"
-            " VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT (code) DO NOTHING",
-            (room_id, _generate_code(), instructor_hash, plan.to_json(), State().to_json(), now, now + LIFETIME_S),
+            "INSERT INTO rooms (id, code, instructor_hash, saved_plan_id, plan, state, moved_at, expires_at)"
+            " VALUES (?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT (code) DO NOTHING",
+            (room_id, _generate_code(), *values),
         )
         if inserted.rowcount:
             return room_id
@@ -106,6 +107,12 @@ def list_rooms(connection: Connection, instructor_hash: str | None, now: int) ->
     """Return the rooms of one instructor, or of all instructors for None, newest first."""
     condition, values = (" AND instructor_hash = ?", (now, instructor_hash)) if instructor_hash else ("", (now,))
     return [_to_room(row) for row in connection.execute(f"{_SELECT}{condition} ORDER BY expires_at DESC", values)]
+
+
+def list_rooms_of_plan(connection: Connection, saved_plan_id: str, now: int) -> list[Room]:
+    """Return the rooms that were opened from a saved plan, newest first."""
+    query = f"{_SELECT} AND saved_plan_id = ? ORDER BY expires_at DESC"
+    return [_to_room(row) for row in connection.execute(query, (now, saved_plan_id))]
 
 
 def versions(connection: Connection) -> dict[str, int]:

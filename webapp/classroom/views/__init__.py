@@ -1,1 +1,1 @@
-"""Classroom blueprints: `instructor` under /teach, and `student` under /join and /class."""
+"""Classroom blueprints: `instructor` and `plans` under /teach, and `student` under /join and /class."""

@@ -1,17 +1,24 @@
 """Form parsing and responses shared by the classroom blueprints."""
 
-from flask import jsonify, redirect, request
+from collections.abc import Mapping
+
+from flask import jsonify, redirect, request, url_for
 from werkzeug import Response
 
 from lessons.authoring import params
+from webapp.classroom import service
+from webapp.classroom.models import Plan
 from webapp.http.exceptions import BadRequestError
 
 MAX_INTEGER = 999_999_999
+VIEWS = ("speaker", "projector", "remote")
 
 
-def read_integer(name: str, low: int = 0, high: int = MAX_INTEGER, default: str = "") -> int:
-    """Return a form field as an integer from `low` to `high`. Raises BadRequestError."""
-    text = request.form.get(name, "").strip() or default
+def read_integer(
+    name: str, low: int = 0, high: int = MAX_INTEGER, default: str = "", fields: Mapping[str, str] | None = None
+) -> int:
+    """Return one of `fields` (by default the form's) as an integer from `low` to `high`. Raises BadRequestError."""
+    text = (request.form if fields is None else fields).get(name, "").strip() or default
     if not (text.isdecimal() and len(text) < 10 and low <= int(text) <= high):
         raise BadRequestError([params.invalid_value(name, text, f"an integer from {low:,} to {high:,}")])
     return int(text)
@@ -28,6 +35,13 @@ def read_choice(name: str, choices: tuple[str, ...], default: str = "") -> str:
 def read_flag(name: str) -> bool | None:
     """Return a form field that is "1" or "0", or None if it is missing. Raises BadRequestError."""
     return read_choice(name, ("1", "0")) == "1" if name in request.form else None
+
+
+def start_class(plan: Plan, saved_plan_id: str | None = None) -> Response:
+    """Open a room, and respond with the URLs of the instructor's windows."""
+    room_id = service.open_room(plan, service.identify_instructor(), saved_plan_id)
+    urls = {view: url_for("instructor.show", room_id=room_id, view=view) for view in VIEWS}
+    return respond(urls["speaker"], id=room_id, urls=urls)
 
 
 def respond(url: str, **data: object) -> Response:

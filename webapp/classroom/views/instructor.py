@@ -1,68 +1,63 @@
 """The instructor's pages: choosing a plan, controlling a room, and its report."""
 
+import re
 from typing import Any
 from urllib.parse import urlsplit
 
-from flask import Blueprint, abort, current_app, redirect, render_template, request, url_for
+from flask import Blueprint, abort, redirect, render_template, request, url_for
 from werkzeug import Response
 
 from lessons.authoring import params
-from webapp.classroom import auth, flow, join_links, lesson_plans, rendering, report, service
+from webapp.classroom import auth, flow, join_links, lesson_plans, plan_library, rendering, report, service
 from webapp.classroom.poll_results import View
 from webapp.classroom.repository.rooms import Room
-from webapp.classroom.views._forms import read_choice, read_flag, read_integer, respond
+from webapp.classroom.views._editor import parse_or_show_editor
+from webapp.classroom.views._forms import VIEWS, read_choice, read_flag, read_integer, respond, start_class
 from webapp.http.exceptions import BadRequestError
 from webapp.http.urls import link
-from webapp.http.validation import validate_form, validate_query
+from webapp.http.validation import validate_choice, validate_form, validate_query
 from webapp.learners import identity
 
 bp = Blueprint("instructor", __name__)
 bp.after_request(identity.private)
 
-VIEWS = ("speaker", "projector", "remote")
+PLAN_PAGE = re.compile(r"/teach/plans/[\w?=-]+", re.ASCII)
 MAX_HANDS = 1_000
 MAX_SITE_LENGTH = 200
 
 
 @bp.get("/teach")
 def index() -> str:
+    plans = {name: lesson_plans.summarize(text) for name, text in plan_library.read_offered_plans().items()}
     if not auth.may_teach():
-        return render_template("classroom/sign_in.html", has_key=bool(current_app.config["INSTRUCTOR_KEY"]))
-    plans = _read_plans()
-    validate_query({"edit": tuple(plans)})
-    text = plans.get(request.args.get("edit", ""), "")
-    return render_template("classroom/teach.html", **_index_context(), text=text)
+        return render_template("classroom/teach.html", plans=plans, may_teach=False)
+    instructor = None if auth.is_class_laptop() else auth.read_identity(auth.INSTRUCTOR_COOKIE)
+    saved = {plan.id: lesson_plans.summarize(plan.text) for plan in plan_library.list_saved(instructor)}
+    rooms = service.list_rooms(instructor)
+    return render_template("classroom/teach.html", plans=plans, may_teach=True, saved=saved, rooms=rooms)
 
 
 @bp.post("/teach/sign-in")
 def sign_in() -> Response:
-    validate_form("key")
+    """Sign in with the instructor `key`, and go on to the page `next` if it's a plan."""
+    validate_form("key", "next")
+    target = request.form.get("next", "")
     if not auth.sign_in(request.form.get("key", "")):
         problem = params.FieldError("key", "", "That isn't this server's instructor key", "the instructor key")
-        page = {"has_key": bool(current_app.config["INSTRUCTOR_KEY"])}
-        raise BadRequestError([problem], "Sign in to teach", "classroom/sign_in.html", page, 403)
-    return redirect(url_for(".index"), 303)
+        raise BadRequestError([problem], "Sign in to teach", "classroom/sign_in.html", {"next": target}, 403)
+    return redirect(link(target) if PLAN_PAGE.fullmatch(target) else url_for(".index"), 303)
 
 
 @bp.post("/teach")
 def open_room() -> Response:
     """Open a room with the plan called `name`, or with the text in `plan`."""
-    if not auth.may_teach():
-        abort(403, "Only instructors can start a class. Sign in on the Teach page.")
+    plan_library.require_instructor()
     validate_form("name", "plan")
-    plans = _read_plans()
-    text = plans[read_choice("name", tuple(plans))] if "name" in request.form else request.form.get("plan", "")
-    try:
-        plan = lesson_plans.parse(text)
-    except params.ValidationError as error:
-        page = _index_context() | {"text": text[: lesson_plans.MAX_CHARACTERS]}
-        raise BadRequestError(error.problems, "This plan has errors", "classroom/teach.html", page) from None
-    # A token that controls no room is replaced, in case somebody else planted it.
-    is_known = bool(service.list_rooms(auth.read_identity(auth.INSTRUCTOR_COOKIE)))
-    identify = auth.ensure_identity if is_known else auth.issue_identity
-    room_id = service.open_room(plan, identify(auth.INSTRUCTOR_COOKIE))
-    urls = {view: url_for(".show", room_id=room_id, view=view) for view in VIEWS}
-    return respond(urls["speaker"], id=room_id, urls=urls)
+    name = request.form.get("name", "")
+    text = plan_library.read_text(name) if name else request.form.get("plan", "")
+    saved = plan_library.get_saved(name) if plan_library.is_saved_id(name) else None
+    plan = parse_or_show_editor(saved or plan_library.create_draft(text))
+    return start_class(plan, saved.id if saved else None)
 
 
 @bp.get("/teach/<room_id>/<any(speaker, projector, remote):view>")
@@ -103,10 +98,13 @@ def change_settings(room_id: str) -> Response:
 
 @bp.post("/teach/<room_id>/reset-access")
 def reset_access(room_id: str) -> Response:
-    """Remove all students and remotes, and replace the room's code and links."""
+    """Remove all students and other paired browsers, and replace the room's code and links."""
     room = _get_controlled_room(room_id)
     validate_form()
     service.reset_access(room)
+    if auth.is_paired(room):  # The class may have moved to this browser.
+        renewed = service.get_room(room.id)
+        auth.pair_remote(renewed, auth.derive_remote_token(renewed))
     return respond(_return_url(room))
 
 
@@ -125,14 +123,16 @@ def record_hands(room_id: str) -> Response:
 
 @bp.route("/teach/<room_id>/pair", methods=["GET", "POST"])
 def pair(room_id: str) -> str | Response:
-    """Let a phone control the room. Its link carries the token in the fragment, which keeps it out of logs."""
+    """Let another browser control the room, starting in `view`. The link's fragment keeps its token out of logs."""
     room = service.get_room(room_id)
     if request.method != "POST":
-        return render_template("classroom/pair.html", room=room)
-    validate_form("token")
+        view = validate_choice("view", VIEWS) or "remote"
+        return render_template("classroom/pair.html", room=room, view=view)
+    validate_form("token", "view")
+    view = read_choice("view", VIEWS, default="remote")
     if not auth.pair_remote(room, request.form.get("token", "")):
-        abort(403, "This remote link isn't valid. Scan the QR code in the speaker window again.")
-    return redirect(url_for(".show", room_id=room.id, view="remote"), 303)
+        abort(403, "This link isn't valid anymore. Get a new one from the speaker window.")
+    return redirect(url_for(".show", room_id=room.id, view=view), 303)
 
 
 @bp.get("/teach/<room_id>/report")
@@ -164,24 +164,16 @@ def handout(room_id: str) -> str:
 def _get_controlled_room(room_id: str) -> Room:
     room = service.get_room(room_id)
     if not auth.may_control(room):
-        abort(403, "Only the instructor of this class can do this.")
+        abort(
+            403,
+            "Only the instructor of this class can do this. To move your class to this browser, use the link under "
+            "“Continue on another computer” in the speaker window, or open the saved plan's link.",
+        )
     return room
 
 
 def _return_url(room: Room) -> str:
     return url_for(".show", room_id=room.id, view=read_choice("view", VIEWS, default="speaker"))
-
-
-def _read_plans() -> dict[str, str]:
-    """Return the text of the plans on offer by name. The --plan file is re-read, so edits need no restart."""
-    path = current_app.config["PLAN"]
-    return ({"your-plan": lesson_plans.read_plan_file(path)} if path else {}) | lesson_plans.read_bundled_plans()
-
-
-def _index_context() -> dict[str, Any]:
-    instructor = None if auth.is_class_laptop() else auth.read_identity(auth.INSTRUCTOR_COOKIE)
-    plans = {name: lesson_plans.summarize(text) for name, text in _read_plans().items()}
-    return {"plans": plans, "rooms": service.list_rooms(instructor)}
 
 
 def _links(room: Room) -> dict[str, Any]:
@@ -195,5 +187,6 @@ def _links(room: Room) -> dict[str, Any]:
         "class_url": origin + url_for("student.show", room_id=room.id, invite=room.invite or None),
         "site_url": origin + link("/"),
         "pair_url": origin + url_for(".pair", room_id=room.id, _anchor=auth.derive_remote_token(room)),
+        "move_url": origin + url_for(".pair", room_id=room.id, view="speaker", _anchor=auth.derive_remote_token(room)),
         "qr_svg": join_links.qr_svg,
     }

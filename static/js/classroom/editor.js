@@ -1,0 +1,126 @@
+// The plan editor: a preview that follows the text, and buttons that edit the text.
+
+import { showStatus } from "../lib/status.js";
+
+const PREVIEW_DELAY_MS = 500;
+const TEMPLATES = {
+  question: ["2 slide\n? ", "Your question", "\n- An option\n- [x] The right option\n- Another option"],
+  slide: ["2 slide\n# ", "Your title", "\n> Text for the projector.\nA speaker note."],
+};
+const form = document.querySelector("#plan-form");
+const text = document.querySelector("#plan");
+const preview = document.querySelector("#preview");
+const saveState = document.querySelector("#save-state");
+let isUnsaved = "unsaved" in form.dataset;
+let hasCursor = false;
+let timer;
+let request;
+
+const lines = () => text.value.split("\n");
+const title = () => text.value.trim().split("\n")[0].replace(/^#+ */, "");
+const cursorLine = () => text.value.slice(0, text.selectionStart).split("\n").length;
+const startOf = (number) =>
+  lines()
+    .slice(0, number - 1)
+    .reduce((total, line) => total + line.length + 1, 0);
+const startsItem = (line) => /^(\d|\/|https?:\/\/)/.test(line);
+
+function revealCurrentItem() {
+  const items = [...preview.querySelectorAll("[data-item-line]")];
+  const current = items.findLast((item) => item.dataset.itemLine <= cursorLine());
+  if (matchMedia("(width >= 900px)").matches) current?.scrollIntoView({ block: "nearest" });
+}
+
+async function updatePreview() {
+  request?.abort();
+  request = new AbortController();
+  try {
+    const body = new URLSearchParams({ plan: text.value });
+    const response = await fetch(preview.dataset.url, { method: "POST", body, signal: request.signal });
+    if (!response.ok) throw new Error(response.statusText);
+    await htmx.swap({ sourceElement: preview, target: preview, text: await response.text(), swap: "innerMorph" });
+    preview.classList.remove("stale");
+    if (document.activeElement === text) revealCurrentItem();
+  } catch (error) {
+    if (error.name !== "AbortError") showStatus("The preview can't be updated right now. Your text is still here.");
+  }
+}
+
+function select(start, end) {
+  // A browser scrolls a text area to its cursor on focus, but not to a selection.
+  text.blur();
+  text.setSelectionRange(end, end);
+  text.focus();
+  text.setSelectionRange(start, end);
+}
+
+function replace(start, end, replacement) {
+  select(start, end);
+  // Unlike setRangeText, this can be undone.
+  if (document.execCommand("insertText", false, replacement)) return;
+  text.setRangeText(replacement);
+  text.dispatchEvent(new Event("input"));
+}
+
+// Adds an item after the one that has the cursor, or else at the end.
+function insertItem([before, placeholder, after]) {
+  const next = lines().findIndex((line, index) => hasCursor && index >= cursorLine() && startsItem(line));
+  const end = next < 0 ? text.value.length : startOf(next + 1);
+  const start = text.value.slice(0, end).trimEnd().length;
+  replace(start, end, `\n\n${before}${placeholder}${after}\n${next < 0 ? "" : "\n"}`);
+  const placeholderStart = start + 2 + before.length;
+  select(placeholderStart, placeholderStart + placeholder.length);
+}
+
+text.addEventListener("input", () => {
+  isUnsaved = true;
+  document.querySelector("h1").textContent = title() || "Untitled class";
+  saveState.textContent = "Unsaved changes";
+  saveState.classList.remove("good");
+  preview.classList.add("stale");
+  request?.abort();
+  clearTimeout(timer);
+  timer = setTimeout(updatePreview, PREVIEW_DELAY_MS);
+});
+text.addEventListener("focus", () => {
+  hasCursor = true;
+});
+text.addEventListener("click", revealCurrentItem);
+
+document.addEventListener("click", ({ target }) => {
+  const button = target.closest("button[data-insert], button[data-line]");
+  if (!button) return;
+  const { insert, line, text: replacement } = button.dataset;
+  if (insert) return insertItem(TEMPLATES[insert]);
+  const start = startOf(line);
+  const end = start + (lines()[line - 1] ?? "").length;
+  if (!replacement) return select(start, end);
+  if (preview.matches(".stale")) return; // The button was made for an earlier text.
+  replace(start, end, replacement);
+  button.focus();
+  clearTimeout(timer);
+  updatePreview();
+});
+
+// The download is made here, so that it works even when the server doesn't.
+function download() {
+  const link = document.createElement("a");
+  link.href = URL.createObjectURL(new Blob([text.value], { type: "text/plain" }));
+  const words = title()
+    .toLowerCase()
+    .match(/[a-z0-9]+/g);
+  link.download = `${words?.join("-") ?? "plan"}.txt`;
+  link.click();
+  URL.revokeObjectURL(link.href);
+}
+
+form.addEventListener("submit", (event) => {
+  if (event.submitter?.value === "download") {
+    event.preventDefault();
+    download();
+  } else {
+    isUnsaved = false;
+  }
+});
+
+addEventListener("beforeunload", (event) => isUnsaved && event.preventDefault());

@@ -1,0 +1,13 @@
+// Keyboard shortcuts and clickers. A key presses the control that lists it in `data-keys`.
+
+export function listenForKeys() {
+  document.addEventListener("keydown", (event) => {
+    if (event.altKey || event.ctrlKey || event.metaKey) return;
+    if (event.target.closest("input") && !event.key.startsWith("Page")) return;
+    const key = event.key.length === 1 ? event.key.toLowerCase() : event.key;
+    const control = document.querySelector(`[data-keys~="${CSS.escape(key)}"]`);
+    if (!control) return;
+    event.preventDefault();
+    if (!event.repeat) control.click();
+  });
+}

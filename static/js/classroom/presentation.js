@@ -1,0 +1,33 @@
+// A presentation without a class. Its links swap the screen in place, because loading a page would leave full screen.
+
+import { showStatus } from "../lib/status.js";
+import { listenForKeys } from "./keys.js";
+import { setUpFullScreen } from "./projector-window.js";
+
+const PARTS = ["class-screen", "class-stage", "notes-panel", "screen-links"];
+let presses = Promise.resolve();
+
+async function follow(id) {
+  const url = document.getElementById(id)?.href; // Read only now, so that quick presses each move one screen.
+  if (!url) return;
+  const response = await fetch(url, { signal: AbortSignal.timeout(20_000) });
+  if (!response.ok || response.redirected) return location.assign(url);
+  const page = new DOMParser().parseFromString(await response.text(), "text/html");
+  for (const part of PARTS) {
+    const target = document.getElementById(part);
+    await htmx.swap({ sourceElement: target, target, text: page.getElementById(part).outerHTML, swap: "outerMorph" });
+  }
+  history.replaceState(null, "", url);
+  document.querySelector(".panel-code .current")?.scrollIntoView({ block: "center" });
+}
+
+document.addEventListener("click", (event) => {
+  const link = event.target.closest("#screen-links a");
+  if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return;
+  event.preventDefault();
+  const { id } = link;
+  presses = presses.then(() => follow(id)).catch(() => showStatus("Can't reach the server. Try again."));
+});
+
+listenForKeys();
+setUpFullScreen();

@@ -1,0 +1,205 @@
+"""Writing, saving and presenting plans over HTTP."""
+
+import io
+from contextlib import closing
+
+import pytest
+from bs4 import BeautifulSoup
+
+from webapp.classroom import lesson_plans, plan_library
+from webapp.classroom.repository import rooms, saved_plans
+from webapp.db import DatabaseUnavailable, migrations
+from webapp.db.connect import open_database
+from webapp.db.copy import copy_database
+
+TEXT = "Monday ₦\n\n5 /redelivery\nSecret notes\n2 slide\n? Who acks?\n- The queue\n- [x] The worker\n"
+
+
+@pytest.fixture
+def sign_in(app):
+    def sign_in():
+        browser = app.test_client()
+        browser.post("/teach/sign-in", data={"key": app.config["INSTRUCTOR_KEY"]})
+        return browser
+
+    return sign_in
+
+
+@pytest.fixture
+def author(sign_in):
+    return sign_in()
+
+
+def page(response):
+    return BeautifulSoup(response.text, "html.parser")
+
+
+def editor_text(response):
+    return page(response).textarea.text.removeprefix("\n")
+
+
+def save_new(browser, text=TEXT):
+    url = page(browser.get("/teach/plans/new")).select_one("#plan-form")["action"]
+    assert browser.post(url, data={"plan": text, "version": 0}).location == url
+    return url
+
+
+@pytest.mark.usefixtures("each_database")
+def test_a_saved_plan_outlives_its_classes_and_opens_for_an_instructor_with_its_link(app, author, sign_in, clock):
+    url, lectern = save_new(author), sign_in()
+    classes = {lectern.post("/teach", data={"name": url.split("/")[-1]}).location for _ in range(2)}
+    clock.now += 100 * rooms.LIFETIME_S
+    with app.extensions["database"].transaction(write=True) as connection:
+        assert rooms.delete_expired(connection, clock.now) == len(classes) == 2
+
+    assert editor_text(lectern.get(url)) == TEXT
+    assert [url in browser.get("/teach").text for browser in (author, lectern)] == [True, False]
+
+
+def test_only_instructors_can_read_or_change_a_saved_plan(author, client):
+    url = save_new(author)
+    responses = [
+        *(client.get(url + path) for path in ("", "/plan.txt", "/present?panel=notes&screen=2")),
+        client.post(url, data={"plan": "Mine now", "version": 1}),
+        client.post(f"{url}/delete"),
+        client.post("/teach/plans/preview", data={"plan": TEXT}),
+        client.post("/teach/plans/upload", data={"file": (io.BytesIO(b"Mine"), "plan.txt")}),
+        client.post("/teach", data={"name": url.split("/")[-1]}),
+    ]
+
+    assert {response.status_code for response in responses} == {403}
+    assert "Secret notes" not in client.get(f"/teach/plans/new?copy={url.split('/')[-1]}").text
+    assert editor_text(author.get(url)) == TEXT
+
+
+def test_signing_in_from_a_plans_link_leads_to_that_plan_and_never_to_another_site(app, author, client):
+    url, key = save_new(author), app.config["INSTRUCTOR_KEY"]
+    target = page(client.get(url)).select_one("[name=next]")["value"]
+
+    assert client.post("/teach/sign-in", data={"key": key, "next": target}).location == url
+    assert client.post("/teach/sign-in", data={"key": key, "next": "//evil.example"}).location == "/teach"
+
+
+def test_a_running_class_continues_in_a_browser_that_has_the_plans_link(author, sign_in):
+    url, lectern = save_new(author), sign_in()
+    speaker_url = author.post(url, data={"plan": TEXT, "version": 1, "action": "start"}).location
+    assert lectern.get(speaker_url).status_code == 403
+
+    pair_url, _, token = page(lectern.get(url)).select_one(".rooms a")["href"].partition("#")
+    assert lectern.post(pair_url, data={"token": token, "view": "speaker"}).location == speaker_url
+    assert lectern.get(speaker_url).status_code == 200
+
+
+def test_a_plan_with_a_mistake_is_saved_and_the_mistake_is_reported_with_its_line(author):
+    text = f"{TEXT}5 /nowhere\n"
+    url = save_new(author, text)
+    started = author.post(url, data={"plan": text, "version": 1, "action": "start"})
+
+    assert started.status_code == 400
+    for response in (started, author.get(f"{url}/present", follow_redirects=True)):
+        assert editor_text(response) == text
+        assert "Line 9 has an invalid URL" in response.text
+
+
+@pytest.mark.usefixtures("each_database")
+def test_saving_over_a_newer_version_asks_first(author):
+    url = save_new(author)
+    author.post(url, data={"plan": "From the office", "version": 1})
+    refused = author.post(url, data={"plan": "From home", "version": 1})
+
+    assert (refused.status_code, editor_text(refused)) == (409, "From home")
+    assert editor_text(author.get(url)) == "From the office"
+    author.post(url, data={"plan": "From home", "version": page(refused).select_one("[name=version]")["value"]})
+    assert editor_text(author.get(url)) == "From home"
+
+
+def test_the_text_comes_back_whenever_it_cannot_be_saved(author, client, monkeypatch):
+    def fail(*args):
+        raise DatabaseUnavailable
+
+    url, too_long = save_new(author), TEXT + "x" * lesson_plans.MAX_CHARACTERS
+    responses = [author.post(url, data={"plan": too_long, "version": 1})]
+    responses.append(client.post(url, data={"plan": TEXT, "version": 1}))
+    monkeypatch.setattr(saved_plans, "save", fail)
+    responses.append(author.post(url, data={"plan": TEXT, "version": 1}))
+
+    assert [(response.status_code, editor_text(response)) for response in responses] == [
+        (400, too_long),
+        (403, TEXT),
+        (503, TEXT),
+    ]
+
+
+def test_a_downloaded_plan_can_be_uploaded_again_after_it_is_deleted(author):
+    url = save_new(author)
+    download = author.get(f"{url}/plan.txt")
+    author.post(f"{url}/delete")
+    from_notepad = download.text.replace("\n", "\r\n").encode("utf-8-sig")
+    uploaded = author.post("/teach/plans/upload", data={"file": (io.BytesIO(from_notepad), "monday.txt")})
+
+    assert author.get(url).status_code == 404
+    assert download.headers["Content-Disposition"] == 'attachment; filename="monday.txt"'
+    assert editor_text(author.get(uploaded.location)) == TEXT
+
+
+@pytest.mark.parametrize("content", [b"", b"PK\x03\x04\xff\xfe", b"a\0b"])
+def test_an_upload_must_be_text(author, content):
+    response = author.post("/teach/plans/upload", data={"file": (io.BytesIO(content), "plan.docx")})
+
+    assert response.status_code == 400
+    assert "plain text" in response.text
+
+
+def test_every_name_that_the_preview_offers_toggles_that_step_or_question(author):
+    def offered(line):
+        preview = page(author.post("/teach/plans/preview", data={"plan": f"Title\n{line}"}))
+        assert not preview.select(".problems")
+        return {button.text: button for button in preview.select(".names button")}
+
+    before = offered("5 optional /redelivery")
+
+    assert {"second-receipt", "last", "receipts-after-a-crash"} <= set(before)
+    for name, button in before.items():
+        assert offered(button["data-text"])[name]["aria-pressed"] != button["aria-pressed"]
+
+
+def test_an_upgrade_and_a_copy_to_postgres_keep_saved_plans(tmp_path, postgres, monkeypatch):
+    with monkeypatch.context() as first_release, closing(open_database(tmp_path)) as old:
+        first_release.setattr(migrations, "MIGRATIONS", migrations.MIGRATIONS[:1])
+        with old.transaction() as connection:
+            assert "saved_plans" not in connection.table_names()
+    plan = plan_library.create_draft(TEXT)
+    with closing(open_database(tmp_path)) as source, closing(open_database(postgres.create_database())) as target:
+        with source.transaction(write=True) as connection:
+            saved_plans.save(connection, plan, "instructor", now=1)
+        copy_database(source, target)
+
+        with target.transaction() as connection:
+            assert saved_plans.find(connection, plan.id).text == TEXT
+
+
+def present(browser, url):
+    """Yield each screen of a presentation, following its Next link."""
+    while url:
+        response = browser.get(url)
+        assert response.status_code == 200
+        screen = page(response)
+        yield screen
+        url = screen.select_one("#next").get("href")
+
+
+def test_a_presentation_asks_a_question_and_then_shows_its_answer(author):
+    screens = [screen.select_one("#class-screen") for screen in present(author, f"{save_new(author)}/present")]
+
+    assert [screen["data-phase"] for screen in screens[-3:]] == ["voting", "results", "wrap_up"]
+    assert [bool(screen.select(".correct")) for screen in screens[-3:]] == [False, True, False]
+
+
+def test_anyone_can_present_a_built_in_plan_on_a_server_without_classes(make_app):
+    client = make_app().test_client()
+    teach = page(client.get("/teach"))
+
+    assert "--class" in teach.select_one("#voting").text
+    assert len(list(present(client, teach.select_one('a[href$="/30-minutes/present"]')["href"]))) > 20
+    assert client.get("/teach/plans/30-minutes/present?screen=999").status_code == 400
+    assert client.get("/teach/plans/31-minutes/present").status_code == 404

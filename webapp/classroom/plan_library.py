@@ -1,0 +1,87 @@
+"""Find the text of a plan by name, and store the plans that instructors write.
+
+A name is a built-in plan ("30-minutes"), FILE_PLAN, or the ID of a saved plan. Only the built-in plans are public.
+"""
+
+import secrets
+
+from flask import current_app
+from werkzeug.exceptions import Forbidden, NotFound
+
+from lessons.catalog import excerpts
+from webapp.classroom import auth, service
+from webapp.classroom.lesson_plans import read_plan_file
+from webapp.classroom.repository import saved_plans
+from webapp.classroom.repository.saved_plans import SavedPlan
+from webapp.db.extension import get_database
+
+FILE_PLAN = "your-plan"  # The plan that the server was started with.
+ID_LENGTH = 32
+
+
+def read_bundled_plans() -> dict[str, str]:
+    """Return the text of each plan that comes with the lesson, by name."""
+    return {path.stem: read_plan_file(path) for path in sorted((excerpts.LESSONS / "plans").glob("*.txt"))}
+
+
+def read_offered_plans() -> dict[str, str]:
+    """Return the read-only plans on this browser's Teach page. The --plan file is re-read, so edits need no restart."""
+    path = current_app.config["PLAN"]
+    return ({FILE_PLAN: read_plan_file(path)} if path and auth.may_teach() else {}) | read_bundled_plans()
+
+
+def read_text(name: str) -> str:
+    """Return the text of any plan that this browser may read. Raises Forbidden and NotFound."""
+    plans = read_offered_plans()
+    if name in plans:
+        return plans[name]
+    if not is_saved_id(name):
+        raise NotFound(f"There is no plan with this name. The built-in plans are: {', '.join(plans)}.")
+    return get_saved(name).text
+
+
+def is_saved_id(name: str) -> bool:
+    """Return whether a name has the form of a saved plan's ID."""
+    return len(name) == ID_LENGTH
+
+
+def create_draft(text: str) -> SavedPlan:
+    """Return an unsaved plan. It already has its ID, so that saving it twice doesn't make two plans."""
+    return SavedPlan(secrets.token_hex(ID_LENGTH // 2), text)
+
+
+def get_saved(plan_id: str) -> SavedPlan:
+    """Return a saved plan. Raises Forbidden unless this browser may teach, and NotFound."""
+    require_instructor()
+    with get_database().transaction() as connection:
+        plan = saved_plans.find(connection, plan_id)
+    if plan is None:
+        raise NotFound("This plan doesn't exist or has been deleted.")
+    return plan
+
+
+def list_saved(instructor: str | None) -> list[SavedPlan]:
+    """Return the plans of the instructor with this token hash, or all plans for None."""
+    with get_database().transaction() as connection:
+        return saved_plans.list_plans(connection, instructor)
+
+
+def save(plan: SavedPlan) -> None:
+    """Store a plan, even if it has mistakes. Raises Forbidden and saved_plans.StalePlanError."""
+    require_instructor()
+    instructor = service.identify_instructor()
+    with get_database().transaction(write=True) as connection:
+        saved_plans.save(connection, plan, instructor, service.now())
+
+
+def delete(plan_id: str) -> None:
+    """Delete a saved plan. Raises Forbidden."""
+    require_instructor()
+    with get_database().transaction(write=True) as connection:
+        saved_plans.delete(connection, plan_id)
+
+
+def require_instructor() -> None:
+    """Raise Forbidden unless this browser may teach."""
+    if not auth.may_teach():
+        raise Forbidden("Only instructors can do this. The Teach page explains how to sign in.")

@@ -1,0 +1,56 @@
+"""The editor's preview of a plan: what each item shows, and the steps and questions that it could use."""
+
+from dataclasses import dataclass, replace
+
+from flask import render_template
+from markupsafe import Markup
+
+from webapp.classroom import lesson_plans, locations
+from webapp.classroom.lesson_plans import Entry
+
+
+@dataclass(frozen=True)
+class Choice:
+    """A step or a question that an item can use. `line` is the item's first line with this choice toggled."""
+
+    name: str
+    description: str
+    is_used: bool
+    line: str
+
+
+def render_preview(text: str) -> Markup:
+    """Render the preview of a plan, with its mistakes."""
+    functions = {"list_steps": list_steps, "list_questions": list_questions, "render_stage": locations.render_stage}
+    return Markup(render_template("classroom/_preview.html", review=lesson_plans.review(text), **functions))
+
+
+def list_steps(entry: Entry) -> list[Choice]:
+    """Return the steps after an item's opening step that have a name or that Next visits."""
+    line, location = entry.line, entry.location
+    if not line or not location or not location.step:
+        return []
+    used = set(entry.item.stops if entry.item else ())
+    names = {number: str(number) for number in used} | {location.stops[-1]: "last"}
+    names |= {number: name for name, number in location.key_steps.items()}
+    numbers = sorted(number for number in names if number > location.step)
+    choices = []
+    for number in numbers:
+        toggled = [names[other] for other in numbers if (other in used) != (other == number)]
+        caption = locations.describe_step(location.url_at(number))
+        choices.append(Choice(names[number], caption, number in used, str(line.with_steps(toggled or ["1"]))))
+    return choices
+
+
+def list_questions(entry: Entry) -> list[Choice]:
+    """Return the lesson's questions about an item's run."""
+    line, location = entry.line, entry.location
+    if not line or not location:
+        return []
+    choices = []
+    for prediction in location.predictions:
+        is_used = line.question == prediction.name
+        target = line.target if location.step <= prediction.asked_at else location.url_at(prediction.asked_at)
+        toggled = replace(line, target=target, question="" if is_used else prediction.name)
+        choices.append(Choice(prediction.name, prediction.prompt, is_used, str(toggled)))
+    return choices

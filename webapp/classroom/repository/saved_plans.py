@@ -1,0 +1,60 @@
+"""Plans that instructors have saved. Times are Unix seconds.
+
+A plan is stored as its text, so that a newer release can resolve it against a lesson that has changed.
+"""
+
+from dataclasses import dataclass
+
+from webapp.db import Connection
+
+_SELECT = "SELECT id, source, version FROM saved_plans"
+
+
+@dataclass(frozen=True)
+class SavedPlan:
+    """The text of a plan. `version` increases with every change, and is 0 until the plan is first saved."""
+
+    id: str
+    text: str
+    version: int = 0
+
+
+class StalePlanError(Exception):
+    """The stored plan has changed since this copy was read. It is now at `version`."""
+
+    def __init__(self, version: int) -> None:
+        super().__init__(version)
+        self.version = version
+
+
+def find(connection: Connection, plan_id: str) -> SavedPlan | None:
+    """Return the plan with this ID, if there is one."""
+    row = connection.execute(f"{_SELECT} WHERE id = ?", (plan_id,)).fetchone()
+    return SavedPlan(*row) if row else None
+
+
+def list_plans(connection: Connection, instructor_hash: str | None) -> list[SavedPlan]:
+    """Return the plans that one instructor created, or all plans for None, most recently saved first."""
+    condition, values = (" WHERE instructor_hash = ?", (instructor_hash,)) if instructor_hash else ("", ())
+    return [SavedPlan(*row) for row in connection.execute(f"{_SELECT}{condition} ORDER BY saved_at DESC", values)]
+
+
+def save(connection: Connection, plan: SavedPlan, instructor_hash: str, now: int) -> None:
+    """Create or update a plan. Saving the stored text again does nothing. Raises StalePlanError."""
+    connection.lock(f"plan:{plan.id}")
+    stored = find(connection, plan.id)
+    if stored and stored.text == plan.text:
+        return
+    if stored and stored.version != plan.version:
+        raise StalePlanError(stored.version)
+    connection.execute(
+        "INSERT INTO saved_plans (id, instructor_hash, source, version, saved_at) VALUES (?, ?, ?, ?, ?)"
+        " ON CONFLICT (id) DO UPDATE"
+        " SET source = excluded.source, version = excluded.version, saved_at = excluded.saved_at",
+        (plan.id, instructor_hash, plan.text, plan.version + 1, now),
+    )
+
+
+def delete(connection: Connection, plan_id: str) -> None:
+    """Delete a plan. Its classes go on, because each has its own copy."""
+    connection.execute("DELETE FROM saved_plans WHERE id = ?", (plan_id,))

@@ -1,0 +1,31 @@
+"""The plan editor, which is also the response to any request that fails with a plan's text in hand."""
+
+from typing import Any
+
+from lessons.authoring import params
+from webapp.classroom import auth, lesson_plans, poll_questions
+from webapp.classroom.models import Plan
+from webapp.classroom.preview import render_preview
+from webapp.classroom.repository.saved_plans import SavedPlan
+from webapp.http.exceptions import BadRequestError
+
+TEMPLATE = "classroom/editor.html"
+
+
+def build_context(plan: SavedPlan) -> dict[str, Any]:
+    """Return the context of the editor's template. Only instructors get a preview, because it records runs."""
+    return {
+        "plan": plan,
+        "summary": lesson_plans.summarize(plan.text),
+        "preview": render_preview(plan.text) if auth.may_teach() else "",
+        "quiz_names": poll_questions.list_quiz_names(),
+    }
+
+
+def parse_or_show_editor(plan: SavedPlan) -> Plan:
+    """Parse a plan. Raises BadRequestError, whose page is the editor with the plan's mistakes."""
+    try:
+        return lesson_plans.parse(plan.text)
+    except params.ValidationError as error:
+        page = build_context(plan) | {"is_saved": plan.version > 0}
+        raise BadRequestError(error.problems, "This plan has mistakes", TEMPLATE, page) from None

@@ -1,0 +1,152 @@
+"""Writing, saving and presenting plans."""
+
+import re
+from dataclasses import replace
+
+from flask import Blueprint, redirect, render_template, request, url_for
+from werkzeug import Response
+from werkzeug.exceptions import Forbidden
+
+from lessons.authoring import params
+from webapp.classroom import auth, lesson_plans, plan_library, presentation, rendering, service
+from webapp.classroom.lesson_plans import MAX_CHARACTERS
+from webapp.classroom.models import Plan
+from webapp.classroom.preview import render_preview
+from webapp.classroom.repository.saved_plans import SavedPlan, StalePlanError
+from webapp.classroom.views import _editor
+from webapp.classroom.views._forms import read_choice, read_integer, start_class
+from webapp.db import DatabaseUnavailable
+from webapp.http.exceptions import BadRequestError
+from webapp.http.urls import root
+from webapp.http.validation import validate_form, validate_query
+from webapp.learners import identity
+from webapp.util.cache import cached
+
+bp = Blueprint("plans", __name__, url_prefix="/teach/plans")
+bp.after_request(identity.private)
+
+SAVED_PLAN = f"/<string(length={plan_library.ID_LENGTH}):plan_id>"
+ACTIONS = ("save", "preview", "present", "start", "download")
+EMPTY_PLAN = "My class\n\n2 slide\n# Welcome\n> This text goes on the projector.\nThis is a speaker note.\n"
+
+
+@bp.get("/new")
+def new() -> str:
+    """Show the editor with an unsaved plan: an empty one, or a `copy` of another."""
+    if not auth.may_teach():
+        return render_template("classroom/sign_in.html", next=request.full_path)
+    validate_query({"copy": ()})
+    text = plan_library.read_text(request.args["copy"]) if "copy" in request.args else EMPTY_PLAN
+    return render_template(_editor.TEMPLATE, **_editor.build_context(plan_library.create_draft(text)))
+
+
+@bp.get(SAVED_PLAN)
+def edit(plan_id: str) -> str | tuple[str, int]:
+    if not auth.may_teach():
+        return render_template("classroom/sign_in.html", next=request.path), 403
+    plan = plan_library.get_saved(plan_id)
+    rooms = [(room, auth.derive_remote_token(room)) for room in service.list_rooms_of_plan(plan.id)]
+    return render_template(_editor.TEMPLATE, **_editor.build_context(plan), is_saved=True, rooms=rooms)
+
+
+@bp.post(SAVED_PLAN)
+def save(plan_id: str) -> str | Response:
+    """Save the text in `plan`, which was edited from `version`, and go on to an `action`. "preview" doesn't save."""
+    validate_form("plan", "version", "action")
+    plan = SavedPlan(plan_id, _normalize(request.form.get("plan", "")), read_integer("version"))
+    action = read_choice("action", ACTIONS, default="save")
+    if action == "preview":
+        return render_template(_editor.TEMPLATE, **_editor.build_context(plan))
+    _save(plan)
+    if action == "start":
+        return start_class(_editor.parse_or_show_editor(plan_library.get_saved(plan.id)), plan.id)
+    if action == "save":
+        return redirect(url_for(".edit", plan_id=plan.id), 303)
+    return redirect(url_for(f".{action}", name=plan.id), 303)
+
+
+@bp.post("/preview")
+def preview() -> str:
+    """Return the editor's preview of the text in `plan`."""
+    plan_library.require_instructor()
+    validate_form("plan")
+    return render_preview(request.form.get("plan", ""))
+
+
+@bp.post("/upload")
+def upload() -> Response:
+    """Save the text in `file` as a new plan."""
+    plan_library.require_instructor()
+    validate_form()
+    try:
+        text = request.files["file"].read().decode("utf-8-sig") if "file" in request.files else ""
+    except UnicodeDecodeError:
+        text = ""
+    if not text.strip() or "\0" in text:
+        allowed = "a plan saved as plain text (UTF-8)"
+        raise BadRequestError([params.invalid_value("file", "", allowed, "Plan file", f"must be {allowed}")])
+    plan = plan_library.create_draft(_normalize(text))
+    _save(plan)
+    return redirect(url_for(".edit", plan_id=plan.id), 303)
+
+
+@bp.post(f"{SAVED_PLAN}/delete")
+def delete(plan_id: str) -> Response:
+    validate_form()
+    plan_library.delete(plan_id)
+    return redirect(url_for("instructor.index"), 303)
+
+
+@bp.get("/<name>/plan.txt")
+def download(name: str) -> Response:
+    text = plan_library.read_text(name)
+    stem = "-".join(re.findall("[a-z0-9]+", lesson_plans.summarize(text).title.lower()))[:60] or "plan"
+    return Response(text, mimetype="text/plain", headers={"Content-Disposition": f'attachment; filename="{stem}.txt"'})
+
+
+@bp.get("/<name>/present")
+def present(name: str) -> str | Response:
+    """Show one `screen` of a plan without a class. `panel` adds the speaker notes, the log or the code."""
+    is_saved = plan_library.is_saved_id(name)
+    exit_url = url_for(".edit", plan_id=name) if is_saved else url_for("instructor.index")
+    try:
+        plan = _parse_once(root(), plan_library.read_text(name))
+    except params.ValidationError:  # The editor shows the mistakes next to the text.
+        return redirect(exit_url if is_saved else url_for(".new", copy=name))
+    validate_query({"screen": (), "panel": ("notes", "log", "code")})
+    screens = presentation.list_screens(plan)
+    number = read_integer("screen", 1, len(screens), default="1", fields=request.args)
+    panel = request.args.get("panel")
+    context = rendering.build_presentation_context(plan, screens[number - 1], panel)
+    position = {"name": name, "number": number, "total": len(screens), "panel": panel, "exit_url": exit_url}
+    return render_template("classroom/presentation.html", **context, **position)
+
+
+@cached(20)
+def _parse_once(prefix: str, text: str) -> Plan:
+    """Parse a plan once for all of its screens. `prefix` is only part of the cache key."""
+    return lesson_plans.parse(text)
+
+
+def _normalize(text: str) -> str:
+    return re.sub("\r\n?", "\n", text).replace("\0", "\ufffd")
+
+
+def _save(plan: SavedPlan) -> None:
+    """Store a plan. If that fails, the response is the editor with the plan's text in it."""
+    if len(plan.text) > MAX_CHARACTERS:
+        status, reason = 400, f"A plan can have at most {MAX_CHARACTERS:,} characters"
+    else:
+        try:
+            plan_library.save(plan)
+            return
+        except Forbidden:
+            status, reason = 403, "Only instructors can save plans. Sign in on the Teach page in another tab"
+        except DatabaseUnavailable:
+            status, reason = 503, "The server can't reach its database. Try again in a moment"
+        except StalePlanError as error:
+            plan = replace(plan, version=error.version)
+            status, reason = 409, "It has been changed in another window. Save again to replace that version"
+    problem = params.FieldError("plan", "", f"The plan wasn't saved. {reason}", "the text of a plan")
+    page = _editor.build_context(plan) | {"save_problem": problem}
+    raise BadRequestError([problem], "Not saved", _editor.TEMPLATE, page, status)
