@@ -73,3 +73,11 @@ def test_old_counts_are_dropped_even_if_the_clock_goes_back(database, clock, jum
     assert LIMIT.try_spend(database, "b", 3) == 0
     with database.transaction() as connection:
         assert connection.execute("SELECT count(*) FROM rate_limits").fetchone() == (2,)
+
+
+def test_a_client_is_not_stored_in_plain_text(database):
+    LIMIT.try_spend(database, "secret token")
+
+    with database.transaction() as connection:
+        stored = [bytes(client) for (client,) in connection.execute("SELECT client FROM rate_limits")]
+    assert [b"secret token" in client for client in stored] == [False, False]
