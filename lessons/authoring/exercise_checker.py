@@ -271,7 +271,7 @@ def _seeded_random() -> Iterator[None]:
 
 def _describe_error(error: BaseException) -> str:
     """Describe an exception, including the innermost line of the submitted code that it passed through."""
-    lines = [frame.lineno for frame in traceback.extract_tb(error.__traceback__) if frame.filename == FILENAME]
+    lines = [line for frame, line in traceback.walk_tb(error.__traceback__) if frame.f_code.co_filename == FILENAME]
     location = f" on line {lines[-1]}" if lines else ""
     message = f": {error}" if str(error) else ""
     return f"{type(error).__name__} was raised{location}{message}"

@@ -4,6 +4,7 @@ Mutants are compiled into throwaway modules, so the real reference modules are n
 repository is run.
 """
 
+import importlib.util
 import re
 import traceback
 from collections.abc import Callable, Mapping
@@ -84,8 +85,9 @@ def _run_test(file: str, test: Callable[[], None]) -> Result:
 
 
 def _load_module(file: str, source: str) -> ModuleType:
-    module = ModuleType(file)
-    module.__package__ = _module_name(file).rpartition(".")[0]  # for relative imports
+    spec = importlib.util.spec_from_file_location(_module_name(file), LESSONS / file)
+    assert spec is not None
+    module = importlib.util.module_from_spec(spec)
     # optimize=0 keeps the assert statements even under `python -O`.
     exec(compile(source, str(LESSONS / file), "exec", dont_inherit=True, optimize=0), vars(module))
     return module

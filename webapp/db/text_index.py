@@ -2,6 +2,7 @@
 
 import sqlite3
 import threading
+import weakref
 from collections.abc import Iterable, Sequence
 
 MATCH_START, MATCH_END = "\x02", "\x03"
@@ -19,6 +20,7 @@ class TextIndex:
     def __init__(self, documents: Iterable[tuple[str, str, str]]) -> None:
         self._lock = threading.Lock()
         self._db = sqlite3.connect(":memory:", check_same_thread=False)
+        weakref.finalize(self, self._db.close)
         with self._db:
             self._db.execute("CREATE VIRTUAL TABLE pages USING fts5(title, keywords, body, tokenize = porter)")
             self._db.executemany(
