@@ -1,25 +1,24 @@
-"""Goals: things for a learner to make happen in an interactive scenario."""
+"""Goals: things for a learner to make happen. A scene lists its goals with `{{ goals ID ... }}`."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from lessons.authoring.moment import Moment
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, eq=False, kw_only=True)
 class Goal:
-    """A scenario with goals also needs a `goal` setting, which holds the ID of the goal to start from."""
+    """A goal that is judged from the facts of a finished run."""
 
     id: str
-    """Stored in learners' progress, so it must not change."""
+    """Stored in learners' progress, so it must be unique across chapters and must not change."""
     title: str
     hint: str
+    explanation: str = ""
+    """Shown when a run reaches the goal. It must be true of every run that does."""
     is_reached: Callable[[Moment], bool]
+    every_point: bool = False
+    """Whether the learner has to try every crash point, with `is_reached` holding for each."""
     solution: Mapping[str, Any]
-    """Settings that reach the goal. The tests play them to prove that it can be done."""
-
-
-def reached_ids(goals: Sequence[Goal], moment: Moment) -> list[str]:
-    """Return the IDs of the goals that a run has reached by this moment."""
-    return [goal.id for goal in goals if goal.is_reached(moment)]
+    """The changes to the scene's settings that reach the goal. The tests play them to prove that it can be done."""

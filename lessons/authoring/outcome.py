@@ -1,13 +1,15 @@
 """Outcomes: what the shop expected from a run, against what has happened so far."""
 
+from collections import Counter
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Literal
 
 from lessons.authoring.moment import Moment
 from lessons.simulation import facts
 from lessons.simulation.narration import plural, times
 from lessons.simulation.recording import Recording, Step
+from lessons.simulation.services import customer_name
 
 MAX_CAUSES = 10
 
@@ -52,18 +54,30 @@ def expect_count(
 
 
 def count_label(status: Status, noun: str, actual: int, expected: int) -> str:
-    """Word a count as progress ("1 of 2 receipts so far") until there is a verdict ("1 receipt, expected 2")."""
+    """Word a count as progress ("1 of 2 receipts so far"), a success ("2 receipts") or a shortfall or excess."""
     if status == "pending":
-        return f"{actual:,} of {plural(expected, noun)} so far"
-    return f"{plural(actual, noun)}, expected {expected:,}"
+        return f"{plural(actual, noun)} so far" if expected == 1 else f"{actual:,} of {plural(expected, noun)} so far"
+    return plural(actual, noun) if actual == expected else f"{plural(actual, noun)}, expected {expected:,}"
 
 
-def expect_one_receipt(moment: Moment, customer: str = "Ada", order_id: int = 1001) -> Outcome:
-    """Expect a customer to get exactly one receipt for an order."""
-    sent = moment.steps(facts.SideEffect, kind="receipt", key=str(order_id))
-    if not sent:
-        summary = f"{customer} paid for order {order_id}, but the receipt was never sent."
-        kinds = (facts.Acked, facts.Crashed, facts.CallFailed, facts.DeadLettered)
-        return expect_count(moment, "receipt", 0, 1, summary, map(moment.latest, kinds))
-    summary = f"{customer} got the receipt for order {order_id} {times(len(sent))}."
-    return expect_count(moment, "receipt", len(sent), 1, summary, sent)
+def expect_one_receipt(moment: Moment) -> Outcome:
+    """Expect one receipt for each order that a job was enqueued for."""
+    sent = moment.steps(facts.SideEffect, kind="receipt")
+    counts = Counter(fact.key for fact in moment.facts(facts.SideEffect, kind="receipt"))
+    payloads = (fact.payload for fact in moment.facts(facts.Enqueued))
+    customers = {str(payload["order_id"]): customer_name(payload) for payload in payloads if "order_id" in payload}
+    customers |= {fact.key: fact.target for fact in moment.facts(facts.SideEffect, kind="receipt")}
+    sentences = [
+        f"{customer} got the receipt for order {order} {times(counts[order])}."
+        if counts[order]
+        else f"{customer} paid for order {order}, but the receipt was never sent."
+        for order, customer in customers.items()
+    ]
+    missing = [order for order in customers if not counts[order]]
+    setbacks = map(moment.latest, (facts.Acked, facts.Crashed, facts.CallFailed, facts.DeadLettered))
+    evidence = [*sent, *setbacks] if missing else sent
+    summary = " ".join(sentences) or "No receipt was enqueued or sent."
+    outcome = expect_count(moment, "receipt", len(sent), len(customers) or 1, summary, evidence)
+    if outcome.status == "good" and missing:  # A duplicate doesn't make up for a missing receipt.
+        return replace(outcome, status="bad", label=f"{plural(len(missing), 'receipt')} missing")
+    return outcome

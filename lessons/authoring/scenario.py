@@ -8,14 +8,13 @@ from functools import cached_property, lru_cache
 from typing import Any
 
 from lessons.authoring.diagram import Action, Diagram
-from lessons.authoring.goals import Goal
 from lessons.authoring.moment import Moment
 from lessons.authoring.outcome import Outcome
-from lessons.authoring.params import NO_CRASH, CrashPoint, ValidationError, fields, invalid_value, parse
+from lessons.authoring.params import NO_CRASH, CrashPoint, Field, ValidationError, fields, invalid_value, parse
 from lessons.simulation import facts, narration
 from lessons.simulation.faults import Fault, Point
 from lessons.simulation.recorder import STEP_LIMIT, Recorder, record
-from lessons.simulation.recording import Recording, Step
+from lessons.simulation.recording import MAX_STOPS, Recording, Step
 
 StepFinder = Callable[[Moment], Step | None]
 """Finds a key step, given the run at its last step. Returns None if this run has no such step."""
@@ -70,8 +69,6 @@ class Scenario:
     """Whether it belongs under "Going further" rather than on the main path."""
     interactive: bool = False
     """Whether the learner builds the run one action at a time. Such a run opens at its last step."""
-    goals: Sequence[Goal] = ()
-    """Things to make happen in an interactive run. The stage shows one at a time."""
     step_limit: int = STEP_LIMIT
     slug: str = ""
     """Its URL path without the leading slash. The catalog fills this in."""
@@ -89,6 +86,13 @@ class Scenario:
     def crash_points(self, params: Any) -> tuple[Point, ...]:
         """Return the points that `crash` can name with these settings, found by running them without a crash."""
         return _find_crash_points(self, replace(params, crash=NO_CRASH)) if self.crashing_process else ()
+
+    def options(self, field: Field, params: Any) -> Sequence[tuple[str, str]]:
+        """Return a setting's choices as (value, display name), or nothing if its value is typed."""
+        if not isinstance(field.kind, CrashPoint):
+            return getattr(field.kind, "options", ())
+        points = self.crash_points(params)
+        return [(NO_CRASH, "Never"), *((point.name, narration.capitalize(point.description)) for point in points)]
 
     def parse(self, given: Mapping[str, str], reserved: Collection[str] = (), prefix: str = "") -> Any:
         """Parse settings as `params.parse` does, and also raise ValidationError for an unknown crash point."""
@@ -149,6 +153,17 @@ class Run:
         found = {name: find(self.end) for name, find in self.scenario.key_steps.items()}
         return {name: step.number for name, step in found.items() if step}
 
+    @cached_property
+    def stops(self) -> Sequence[int]:
+        """The steps that the learner can step through: all of them, or the named ones and a sample of a long run."""
+        return sorted({*self.recording.stops, *self.key_steps.values()})
+
+    def is_bookkeeping(self, number: int) -> bool:
+        """Return whether Play skips a step: a tick of the clock or an empty poll, unless it has a name."""
+        fact = self.recording.steps[number - 1].fact
+        is_idle = isinstance(fact, facts.PolledEmpty) or (isinstance(fact, facts.ClockAdvanced) and not fact.activity)
+        return is_idle and self.last <= MAX_STOPS and number not in self.key_steps.values()
+
     def step_number(self, name: str) -> int:
         """Resolve a step's number, its name or "last". Raises LookupError if the run has no such step."""
         return resolve_step(name, self.last, self.key_steps)
@@ -196,7 +211,7 @@ class Side:
 
 @dataclass(frozen=True)
 class Comparison:
-    """The pair of runs that a chapter ends with. `difference` says in a sentence what the fix changes."""
+    """A broken and a fixed run to show side by side. `difference` says in a sentence what the fix changes."""
 
     difference: str
     broken: Side

@@ -1,19 +1,27 @@
 """The table of contents. Every folder lessons/chapters/cNN_name is a chapter, served at /name.
 
-A chapter has a text.md. If it also has a scenarios.py it gets a stage, and it may have a questions.py.
+A chapter has a text.md. With a scenarios.py it gets a stage, and it may also have a questions.py and a goals.py.
 If scenarios.py sets STANDALONE, the chapter stays a text chapter, and shows its scenarios on pages of their own.
 """
 
 import importlib
+import re
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cache
 from pathlib import Path
+from typing import Any
 
 from lessons.authoring import predictions
 from lessons.authoring.goals import Goal
 from lessons.authoring.predictions import Prediction
 from lessons.authoring.scenario import Comparison, Scenario
+from lessons.authoring.scenes import Scene, Section, parse_sections
 from lessons.catalog.excerpts import LESSONS, split_markdown
+
+# Allowances for a chapter's estimated time. Technical prose is read more slowly than the usual 240 words a minute.
+WORDS_PER_MINUTE = 180
+MINUTES_PER_SCENE, MINUTES_PER_QUESTION, MINUTES_PER_GOAL = 0.3, 0.75, 1.25
 
 
 @dataclass(frozen=True, eq=False)
@@ -29,9 +37,33 @@ class Chapter:
     scenarios: tuple[Scenario, ...] = ()
     predictions: tuple[Prediction, ...] = ()
     comparison: Comparison | None = None
-    goals: tuple[Goal, ...] = ()
-    """The goals of the chapter's interactive scenario."""
+    sections: tuple[Section, ...] = ()
     standalone_scenarios: tuple[Scenario, ...] = ()
+
+    @property
+    def scenes(self) -> tuple[Scene, ...]:
+        return tuple(section for section in self.sections if isinstance(section, Scene))
+
+    @property
+    def goals(self) -> tuple[Goal, ...]:
+        return tuple(goal for scene in self.scenes for goal in scene.goals)
+
+    @property
+    def asked_predictions(self) -> tuple[Prediction, ...]:
+        """The predictions that the text asks. The others are only for classes."""
+        return tuple(scene.prediction for scene in self.scenes if scene.prediction)
+
+    @property
+    def minutes(self) -> int:
+        """An estimate of the time that the main path takes, including its runs, questions and goals."""
+        text = " ".join(section.text for section in self.sections if not section.advanced)
+        words = len(re.sub(r"\{\{.*?\}\}|\]\(.*?\)", "", text).split())
+        activities = sum(
+            MINUTES_PER_SCENE + MINUTES_PER_QUESTION * bool(scene.prediction) + MINUTES_PER_GOAL * len(scene.goals)
+            for scene in self.scenes
+            if not scene.advanced
+        )
+        return round(words / WORDS_PER_MINUTE + activities)
 
     @property
     def all_scenarios(self) -> tuple[Scenario, ...]:
@@ -99,9 +131,18 @@ def _load(folder: Path, number: int) -> Chapter:
         replace(scenario, slug=f"{slug}/{scenario.name}" if index else slug)
         for index, scenario in enumerate(module.SCENARIOS)
     )
-    chapter = replace(chapter, scenarios=scenarios, comparison=module.COMPARISON, goals=getattr(module, "GOALS", ()))
-    if not (folder / "questions.py").exists():
-        return chapter
-    questions = importlib.import_module(f"{package}.questions").QUESTIONS
+    chapter = replace(chapter, scenarios=scenarios, comparison=getattr(module, "COMPARISON", None))
+    questions = _declared(folder, "questions", "QUESTIONS")
     resolved = tuple(predictions.resolve(question, chapter.scenario(question.scenario)) for question in questions)
-    return replace(chapter, predictions=resolved)
+    try:
+        sections = parse_sections(chapter.text, scenarios, resolved, _declared(folder, "goals", "GOALS"))
+    except ValueError as error:
+        raise ValueError(f"{relative}/text.md: {error}") from error
+    return replace(chapter, predictions=resolved, sections=sections)
+
+
+def _declared(folder: Path, module: str, name: str) -> Sequence[Any]:
+    """Return a list from one of a chapter's optional modules."""
+    if not (folder / f"{module}.py").exists():
+        return ()
+    return getattr(importlib.import_module(f"lessons.chapters.{folder.name}.{module}"), name)

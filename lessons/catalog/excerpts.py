@@ -4,6 +4,7 @@ Every `file` argument is a path relative to the lessons package, and line number
 """
 
 import ast
+import textwrap
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cache
@@ -23,6 +24,11 @@ class Excerpt:
     @property
     def text(self) -> str:
         return "\n".join(self.lines)
+
+    @property
+    def width(self) -> int:
+        """The length of the longest line, without the indentation that all the lines share."""
+        return max(map(len, textwrap.dedent(self.text).splitlines()))
 
 
 @cache
@@ -72,6 +78,13 @@ def find_function_at(file: str, line: int) -> Excerpt:
         if isinstance(node, ast.FunctionDef) and line in _line_numbers(node):
             return find_definition(file, name)
     raise LookupError(f"line {line} of {file} is not inside a function")
+
+
+@cache
+def find_statement_at(file: str, line: int) -> range:
+    """Return the lines of the innermost statement that contains a line, including its block if it has one."""
+    spans = (_line_numbers(node) for node in ast.walk(ast.parse(read_source(file))) if isinstance(node, ast.stmt))
+    return min((span for span in spans if line in span), key=len)
 
 
 @cache

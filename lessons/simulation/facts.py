@@ -4,6 +4,7 @@ A fact records who did what and which earlier step caused it. `state.py` folds f
 turns them into sentences. To add a kind of fact, declare it here and give it a sentence there.
 """
 
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Literal, NamedTuple, TypeVar, dataclass_transform
 
@@ -172,6 +173,7 @@ class Enqueued(Fact):
     type: str
     run_at_ms: int
     delayed: bool = False
+    payload: Mapping[str, object] = field(default_factory=dict, hash=False)
 
 
 @event

@@ -6,7 +6,7 @@ happened from its result. Details that the queue doesn't store, such as who hold
 
 import sys
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from heapq import heappop, heappush
 from types import FrameType
 from typing import Any, Literal, NamedTuple, Protocol, TypedDict
@@ -100,7 +100,9 @@ class QueueObserver:
             )
         else:
             delayed = run_at_ms > self.log.now()
-            self._record_change(facts.Enqueued(job=job, type=str(type), run_at_ms=run_at_ms, delayed=delayed), line)
+            fields = dict(payload) if isinstance(payload, Mapping) else {}
+            fact = facts.Enqueued(job=job, type=str(type), run_at_ms=run_at_ms, delayed=delayed, payload=fields)
+            self._record_change(fact, line)
         return result
 
     def claim(self) -> Any:

@@ -25,6 +25,8 @@ class Stage:
     URL = "/redelivery"
     NEXT = "[data-testid=forward]"
     PLAY = "[data-testid=play]"
+    CRASH_POINT = "[data-testid=crash-before-ack]"
+    GOAL_REACHED = "[data-testid=goal].reached"
     QUESTION_OPTION = "[data-testid=question] button"
     QUESTION_FEEDBACK = "[data-testid=feedback]"
 

@@ -8,10 +8,10 @@ def button(page, name):
 
 def test_learner_finishes_a_job_by_keyboard_undoes_with_back_and_keeps_the_goals(open_page, violations):
     page = open_page("/job-queue/by-hand", reduced_motion="reduce")
-    goal = page.get_by_test_id("goal")
+    reached = page.locator("[data-testid=goal].reached")
 
     button(page, "Checkout: Enqueue").press("Enter")
-    expect(goal).to_contain_text("Goal 2:")
+    expect(reached).to_have_count(1)
     expect(button(page, "Checkout: Enqueue")).to_be_focused()
     button(page, "Worker A: Claim").press("Enter")
     expect(button(page, "Worker A: Send email")).to_be_focused()
@@ -33,7 +33,8 @@ def test_learner_finishes_a_job_by_keyboard_undoes_with_back_and_keeps_the_goals
 
     button(page, "Reset").press("Enter")
     expect(button(page, "Checkout: Enqueue")).to_be_focused()
-    expect(goal).to_contain_text("Goal 3:")
+    page.reload()
+    expect(reached).to_have_count(2)
 
 
 @pytest.mark.parametrize("view", ["page", "embed"])

@@ -31,14 +31,17 @@ def find(driver, selector, timeout_ms=TIMEOUT_MS):
     return WebDriverWait(driver, timeout_ms / 1000, poll_frequency=0.1).until(located, f"{selector} did not appear")
 
 
-def test_learner_steps_plays_answers_and_solves_an_exercise(firefox, server):
-    firefox.get(server.url + Stage.URL)
+def test_learner_steps_crashes_answers_and_solves_an_exercise(firefox, server):
+    firefox.get(f"{server.url}{Stage.URL}?pace=500")
     find(firefox, Stage.at_step(1))
     find(firefox, Stage.NEXT).click()
     find(firefox, Stage.at_step(2))
 
     find(firefox, Stage.PLAY).click()
-    find(firefox, Stage.at_step(3))
+    find(firefox, Stage.at_step(5))
+
+    find(firefox, Stage.CRASH_POINT).click()
+    find(firefox, Stage.GOAL_REACHED, 2 * TIMEOUT_MS)
 
     find(firefox, Stage.QUESTION_OPTION).click()
     find(firefox, Stage.QUESTION_FEEDBACK)

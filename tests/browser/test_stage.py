@@ -13,7 +13,7 @@ def expect_step(page, number):
 
 
 def test_buttons_keys_and_slider_step_through_a_run(open_page):
-    page = open_page("/redelivery")
+    page = open_page("/redelivery?step=1")
     page.get_by_test_id("forward").click()
     expect_step(page, 2)
     expect(page.get_by_test_id("forward")).to_be_focused()
@@ -29,23 +29,51 @@ def test_buttons_keys_and_slider_step_through_a_run(open_page):
     expect_step(page, 11)
 
 
-def test_playback_waits_for_a_prediction_and_then_shows_the_answer(open_page):
-    page = open_page("/redelivery?pace=40")
+def scroll_to(page, heading):
+    page.get_by_role("heading", name=heading, exact=True).evaluate("heading => heading.scrollIntoView()")
+
+
+def test_a_learner_breaks_the_worker_by_keyboard_and_the_results_stay(open_page):
+    page = open_page("/redelivery?pace=20")
+    scene = page.get_by_test_id("scene").filter(has_text="Break this worker")
+    scroll_to(page, "Break this worker")
+    expect(scene.locator(".line.current")).to_contain_text("queue.ack")
+
+    scene.get_by_test_id("crash-before-send-receipt").press("Enter")
+    expect(scene.get_by_test_id("goal-feedback")).to_contain_text("Not yet")
+    page.keyboard.press("Tab")
+    with page.expect_response(lambda response: "before-ack" in (response.request.post_data or "")):
+        page.keyboard.press("Enter")
+    expect(scene.get_by_test_id("goal-feedback")).to_contain_text("Goal reached")
+    expect(scene.get_by_test_id("crash-before-send-receipt")).to_contain_text("1 receipt")
+
+    scroll_to(page, "Slow jobs")
+    expect(page.get_by_test_id("caption")).to_contain_text("claims")
+    scroll_to(page, "Break this worker")
+    expect(page.get_by_test_id("caption")).to_contain_text("twice")
+
+    page.goto("/redelivery")
+    expect(scene.get_by_test_id("goal")).to_have_class("reached")
+
+
+def test_playback_waits_for_a_prediction_and_the_run_plays_before_the_answer_is_marked(open_page):
+    page = open_page("/redelivery/short-lease?step=1&pace=20")
     page.get_by_test_id("play").click()
     expect(page.get_by_role("link", name="Predict what happens next")).to_be_visible()
-    expect(page.get_by_test_id("log").locator("li")).to_have_count(5)
-    expect(page).to_have_url(re.compile("step=5"))
+    expect_step(page, 3)
 
-    question = page.get_by_test_id("question").first
-    question.get_by_role("button", name="the work is done").click()
-    expect(question.get_by_test_id("feedback")).to_contain_text("Not quite")
-    expect(page.get_by_test_id("log").locator("li").nth(5)).to_be_visible()  # playing again
+    page.goto("/redelivery/short-lease?pace=5000")
+    feedback = page.get_by_test_id("feedback")
+    page.get_by_role("button", name="still alive").click()
+    expect(page.get_by_test_id("play")).to_have_text("Pause")
+    expect(feedback).to_be_hidden()
+    page.get_by_role("link", name="skip to the answer").click()
+    expect(feedback).to_be_focused()
+    expect(feedback).to_be_in_viewport(ratio=1)
+    expect(page.get_by_test_id("outcome")).to_contain_text("2 receipts")
 
-    page.get_by_test_id("play").click()
-    expect(page.get_by_test_id("play")).to_have_text("Play")
-    expect(page.get_by_test_id("position")).not_to_contain_text("Step 5 ")
     page.reload()
-    expect(question.get_by_test_id("feedback")).to_contain_text("Not quite")
+    expect(feedback).to_contain_text("Not quite")
 
 
 def test_the_why_link_leads_from_the_outcome_to_its_cause(open_page):
@@ -59,8 +87,10 @@ def test_the_why_link_leads_from_the_outcome_to_its_cause(open_page):
 def test_settings_change_the_run_and_keep_what_was_typed_after_an_error(open_page):
     page = open_page("/redelivery", errors=("400",))
     stage = page.get_by_test_id("stage")
+    stage.get_by_text("Other runs").click()
     stage.get_by_role("link", name="Job outlasts its lease").click()
     expect(page).to_have_url(re.compile("/redelivery/short-lease"))
+    expect(page.get_by_role("heading", name="Slow jobs")).to_be_in_viewport()
     stage.get_by_role("link", name="Settings").click()
 
     lease = page.get_by_test_id("settings").get_by_label("Lease")
@@ -73,21 +103,23 @@ def test_settings_change_the_run_and_keep_what_was_typed_after_an_error(open_pag
     lease.press("Enter")
     expect(stage.get_by_test_id("outcome")).to_have_attribute("data-status", "good")
     page.go_back()
-    expect(stage.get_by_role("link", name="Crash before the ack")).to_have_attribute("aria-current", "true")
+    expect(stage.get_by_role("heading")).to_contain_text("Crash before the ack")
 
 
-def test_scrolling_the_text_moves_the_stage(open_page):
-    page = open_page("/redelivery")
-    passage = page.locator("p", has=page.get_by_role("link", name="a crash loses the job"))
-    page.mouse.move(200, 400)
-    page.mouse.wheel(0, passage.bounding_box()["y"] - 300)
+def test_entering_a_scene_puts_its_run_on_the_stage_even_during_playback(open_page):
+    page = open_page("/redelivery/short-lease?step=lease-expires&play=1&pace=5000")
+    expect(page.get_by_role("heading", name="Slow jobs")).to_be_in_viewport()
+    scroll_to(page, "Keep the lease alive")
+    expect(page.get_by_test_id("outcome")).to_have_attribute("data-status", "good")
+
+    page.goto("/redelivery#why-not-exactly-once")
     expect(page.get_by_test_id("caption")).to_contain_text("never sent")
 
 
 def test_a_glossary_term_is_explained_in_place(open_page):
     page = open_page("/redelivery")
-    page.get_by_role("link", name="visibility timeout").click()
-    expect(page.get_by_label("Visibility timeout")).to_be_visible()
+    page.get_by_role("link", name="lease", exact=True).first.click()
+    expect(page.get_by_label("Lease", exact=True)).to_be_visible()
 
 
 def test_two_runs_play_side_by_side(open_page):
@@ -98,39 +130,29 @@ def test_two_runs_play_side_by_side(open_page):
     assert statuses == ["bad", "good"]
 
 
-def test_a_phone_gets_the_tall_diagram_and_a_way_back_to_the_text(open_page):
-    page = open_page("/redelivery?step=crash&play=1&pace=300", viewport=PHONE)
-    expect(page.get_by_test_id("play")).to_have_text("Play again")
-    expect(page.get_by_test_id("diagram").locator("svg.tall")).to_be_visible()
+def test_on_a_phone_a_still_frame_starts_its_run_in_place_and_the_whole_frame_fits(open_page):
+    page = open_page("/redelivery", viewport=PHONE)
+    scene = page.get_by_test_id("scene").filter(has_text="Why not exactly once?")
+    scene.get_by_test_id("still-frame").click()
 
-    link = page.get_by_role("link", name="a crash loses the job")
-    link.click()
-    expect(page.get_by_test_id("diagram")).to_be_in_viewport()
-    page.get_by_role("button", name="Back to the text").click()
-    expect(link).to_be_in_viewport()
-
-
-def test_a_phone_opens_on_the_text_and_play_brings_the_diagram_into_view(open_page):
-    page = open_page("/sync-checkout", viewport=PHONE)
-    expect(page.get_by_role("heading", name="The problem")).to_be_in_viewport()
-
-    page.get_by_test_id("play").click()
-    expect(page.get_by_test_id("diagram")).to_be_in_viewport(ratio=1)
-
-
-def test_feedback_on_an_answer_scrolls_into_view(open_page):
-    page = open_page("/sync-checkout", viewport={"width": 1366, "height": 768})
-    page.get_by_test_id("question").first.get_by_role("button").first.click()
-    expect(page.get_by_test_id("feedback")).to_be_in_viewport(ratio=1)
+    expect(scene.get_by_test_id("play")).to_have_text("Pause")
+    expect(scene.get_by_test_id("diagram").locator("svg.tall")).to_be_visible()
+    for test_id in ("caption", "diagram", "play"):
+        expect(scene.get_by_test_id(test_id)).to_be_in_viewport(ratio=1)
 
 
 def test_the_lesson_works_without_javascript(open_page):
-    page = open_page("/redelivery", js=False)
-    page.get_by_test_id("forward").click()
-    expect_step(page, 2)
-    page.get_by_role("button", name="Two: the job runs again").click()
+    page = open_page("/redelivery?pace=20", js=False)
+    page.get_by_test_id("crash-before-ack").first.click()
+    expect(page.get_by_role("heading", name="Break this worker")).to_be_in_viewport()
+    page.get_by_role("slider").press("End")
+    page.get_by_role("button", name="Go", exact=True).click()
+    expect(page.get_by_test_id("goal-feedback").first).to_contain_text("Goal reached")
+    expect(page.get_by_role("heading", name="Break this worker")).to_be_in_viewport()
+
+    page.get_by_role("button", name="Two: both workers").click()
     expect(page.get_by_test_id("feedback")).to_contain_text("Correct")
-    expect_step(page, 11)
+    expect(page.get_by_test_id("outcome")).to_contain_text("2 receipts")
 
 
 def test_a_clicker_steps_through_the_presenter_view(open_page):
@@ -138,12 +160,15 @@ def test_a_clicker_steps_through_the_presenter_view(open_page):
     page.keyboard.press("PageDown")
     expect_step(page, 2)
     page.keyboard.press("c")
-    expect(page.get_by_test_id("panel")).to_contain_text("def crash_before_ack")
+    expect(page.get_by_test_id("panel")).to_contain_text("def work_once")
 
 
 @pytest.mark.parametrize(
     ("url", "scheme"),
-    [("/redelivery?step=second-receipt", "light"), ("/redelivery/compare?step=last", "dark")],
+    [
+        ("/redelivery?step=last&scene=break-this-worker&tried=after-ack", "light"),
+        ("/redelivery/compare?step=last", "dark"),
+    ],
 )
 def test_the_stage_has_no_accessibility_violations(open_page, violations, url, scheme):
     assert violations(open_page(url, color_scheme=scheme, reduced_motion="reduce")) == []

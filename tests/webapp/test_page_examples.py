@@ -40,6 +40,14 @@ def test_redelivery_sends_a_second_receipt(read):
     assert "2 receipts, expected 1" in read("/redelivery?step=second-receipt", "outcome")
 
 
+@pytest.mark.parametrize(
+    ("crash", "outcome"),
+    [("none", "1 receipt"), ("before-send-receipt", "1 receipt"), ("before-ack", "2 receipts, expected 1")],
+)
+def test_a_crash_injected_by_url_only_matters_between_the_email_and_the_ack(read, crash, outcome):
+    assert read(f"/redelivery?crash={crash}&step=last", "outcome").removesuffix(" Why?") == outcome
+
+
 def test_idempotent_consumer_skips_the_duplicate(read):
     output = read("/idempotent-consumer?step=last&tab=output", "output")
     assert output.count("idempotent duplicate, skipped") == 2

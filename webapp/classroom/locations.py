@@ -177,5 +177,5 @@ def _resolve(path: str, query: MultiDict[str, str]) -> Location:
             for prediction in chapter.predictions
             if (prediction.scenario, prediction.params) == (run.scenario, run.params)
         ),
-        goals=tuple(goal.id for goal in run.scenario.goals),
+        goals=tuple(goal.id for goal in view.scene.goals) if view.scene else (),
     )

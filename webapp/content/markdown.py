@@ -3,84 +3,103 @@
 {{ code FILE NAME }}               quotes a function or class from the lesson's source
 {{ code FILE NAME body }}          quotes a function without its signature and docstring
 {{ fold TITLE }} ... {{ end }}     folds a passage away
-{{ question NAME }} ... {{ end }}  asks a prediction, with the passage that answers it
 {{ here }}                         marks the spot for a page's own content
+
+A chapter with a stage can also use these, which scenes.py fills in for each request:
+
+{{ scene URL }}                    gives the section its run
+{{ question NAME }} ... {{ end }}  asks a prediction, with the passage that answers it
+{{ goals ID ... }}                 sets goals
+{{ crash-here }}                   quotes the crashing process's function, with a link at each crash point
 """
 
 import re
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Sequence
 from typing import Any
 
 import mistune
 from flask import render_template
 from markupsafe import Markup, escape
 
+from lessons.authoring.scenes import Scene, Section, slugify
 from lessons.catalog import excerpts
 from lessons.catalog.contents import Chapter
+from lessons.simulation.recording import SourceLine
 from webapp.http.urls import SCENARIO_NAME_PATTERN, link, root
 from webapp.stage import highlight
+from webapp.stage.view_state import STAGE_FRAGMENT
 from webapp.util.cache import cached
 
-DIRECTIVE = re.compile(r"^\{\{ (code|fold|question|end|here) ?(.*?) \}\}$", re.MULTILINE)
-QUESTION = re.compile(r"<!--question (\S+)-->(.*?)<!--/question-->", re.DOTALL)
+DIRECTIVE = re.compile(r"^\{\{ (code|fold|here|end|scene|question|goals|crash-here) ?(.*?) \}\}$", re.MULTILINE)
 SPACE_BEFORE_UNIT = re.compile(r"(?<=\d) (?=(?:ms|s|min|h|KB|MB|kobo)\b)")
 
 
-def render(text: str, folder: str = "", slug: str = "") -> Markup:
+def render(text: str, folder: str = "", slug: str = "", scene: str = "") -> Markup:
     """Render Markdown with directives.
 
     A quoted FILE without a slash is looked up in `folder`. Links to the scenarios of chapter `slug` move the stage.
+    In the text of the scene with the ID `scene`, directives that depend on the request become HTML comments.
     """
     snippets: list[str] = []
     closers: list[str] = []
 
     def expand(match: re.Match[str]) -> str:
         directive, argument = match.groups()
-        if directive == "code":
-            file, name, *options = argument.split()
-            find = excerpts.find_body if options == ["body"] else excerpts.find_definition
-            excerpt = find(file if "/" in file else f"{folder}/{file}", name)
-            snippets.append(render_template("chapters/_quote.html", excerpt=excerpt, lines=highlight.lines(excerpt)))
+        if directive == "code" and not scene:
+            snippets.append(quote(argument, folder))
         elif directive == "fold":
             snippets.append(f"<details><summary>{escape(argument)}</summary>")
             closers.append("</details>")
         elif directive == "question":
-            snippets.append(f"<!--question {argument}-->")
+            snippets.append("<!--question-->")
             closers.append("<!--/question-->")
+        elif directive == "end":
+            snippets.append(closers.pop())
         else:
-            snippets.append(closers.pop() if directive == "end" else "<!--here-->")
+            snippets.append(f"<!--code {argument}-->" if directive == "code" else f"<!--{directive}-->")
         return f"\n\n@@{len(snippets) - 1}@@\n\n"  # swapped in afterward, so that Markdown leaves the HTML alone
 
-    html: Any = mistune.create_markdown(renderer=_Renderer(slug), plugins=["table"])(DIRECTIVE.sub(expand, text))
+    html: Any = mistune.create_markdown(renderer=_Renderer(slug, scene), plugins=["table"])(DIRECTIVE.sub(expand, text))
     return Markup(re.sub(r"<p>@@(\d+)@@</p>", lambda match: snippets[int(match[1])], html))
 
 
-def render_chapter(chapter: Chapter, question: Callable[[str, Markup], str] = lambda name, passage: passage) -> Markup:
-    """Render a chapter's text. `question(name, passage)` returns the HTML for each question."""
-    return Markup(QUESTION.sub(lambda match: question(match[1], Markup(match[2])), _render_chapter(chapter, root())))
+def quote(argument: str, folder: str, running: Sequence[SourceLine] = ()) -> Markup:
+    """Render the argument of a `code` directive as a listing, marking the lines in `running`."""
+    file, name, *options = argument.split()
+    find = excerpts.find_body if options == ["body"] else excerpts.find_definition
+    excerpt = find(file if "/" in file else f"{folder}/{file}", name)
+    current = {place.line for place in running if place.file == excerpt.file}
+    return Markup(
+        render_template("chapters/_quote.html", excerpt=excerpt, lines=highlight.lines(excerpt), current=current)
+    )
 
 
-def question_passage(chapter: Chapter, name: str) -> Markup:
-    """Return the passage that answers one of a chapter's questions."""
-    return Markup(dict(QUESTION.findall(_render_chapter(chapter, root())))[name])
+def render_chapter(chapter: Chapter) -> Markup:
+    """Render the text of a chapter that has no stage."""
+    return _render_once(chapter.text, chapter, "", root())
+
+
+def render_section(chapter: Chapter, section: Section) -> Markup:
+    """Render one section of a chapter that has a stage."""
+    return _render_once(section.text, chapter, section.id if isinstance(section, Scene) else "", root())
 
 
 @cached()
-def _render_chapter(chapter: Chapter, url_root: str) -> Markup:
-    return render(chapter.text, chapter.folder, chapter.slug)
+def _render_once(text: str, chapter: Chapter, scene: str, url_root: str) -> Markup:
+    return render(text, chapter.folder, chapter.slug, scene)
 
 
 def anchor(heading: str) -> str:
-    """Return the URL fragment for a heading."""
-    return re.sub(r"[^a-z0-9]+", "-", Markup(heading).striptags().lower()).strip("-")
+    """Return the URL fragment for a heading, given as text or HTML."""
+    return slugify(Markup(heading).striptags())
 
 
 class _Renderer(mistune.HTMLRenderer):
-    def __init__(self, slug: str) -> None:
+    def __init__(self, slug: str, scene: str) -> None:
         super().__init__()
         self._scenario_url = re.compile(rf"/{slug}(/{SCENARIO_NAME_PATTERN})?(\?|$)")
-        self._slug = slug
+        self._slug, self._scene = slug, scene
         self._heading = ""
         self._region_names: Counter[str] = Counter()
 
@@ -92,10 +111,13 @@ class _Renderer(mistune.HTMLRenderer):
         return f'<h{level} id="{anchor(text)}">{text}</h{level}>\n'
 
     def link(self, text: str, url: str, title: str | None = None) -> str:
+        moves_stage = bool(self._slug and self._scenario_url.match(url))
+        if moves_stage and self._scene and "?" in url:
+            url += f"&scene={self._scene}{STAGE_FRAGMENT}"
         html = super().link(text, link(url) if url.startswith("/") else url, title)
         if url.startswith("/glossary#"):
             return html.replace("<a ", '<a class="term" ', 1)
-        if self._slug and self._scenario_url.match(url):
+        if moves_stage:
             return html.replace("<a ", "<a data-stage ", 1)
         return html
 

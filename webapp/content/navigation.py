@@ -8,12 +8,12 @@ from webapp.content import markdown
 
 
 def chapter_context(chapter: Chapter) -> dict[str, Any]:
-    """Return a chapter's rendered text and its place among the other chapters."""
+    """Return a chapter's place among the other chapters and, unless it has scenes, its rendered text."""
     previous, following = contents.neighbors(chapter)
     return {
         "chapter": chapter,
         "chapters": contents.chapters(),
-        "text": markdown.render_chapter(chapter),
+        "text": None if chapter.sections else markdown.render_chapter(chapter),
         "previous": previous,
         "following": following,
     }

@@ -33,6 +33,11 @@ def predictions(slug: str | None = None) -> dict[str, Prediction]:
     }
 
 
+def asked_predictions(slug: str) -> list[str]:
+    """Return the "chapter-slug/name" of each prediction in a chapter's text. Classes can ask others too."""
+    return [f"{slug}/{prediction.name}" for chapter in _chapters(slug) for prediction in chapter.asked_predictions]
+
+
 def judge_prediction(name: str, answer: str) -> tuple[str, bool] | None:
     """Return the normalized answer and whether it is right, or None if it isn't a valid answer."""
     prediction = predictions().get(name)

@@ -75,7 +75,7 @@ def summarize(progress: Progress) -> Summary:
 
 
 def _summarize_chapter(progress: Progress, slug: str, title: str) -> ChapterSummary:
-    predictions, goals = curriculum.predictions(slug), curriculum.goal_titles(slug)
+    predictions, goals = curriculum.asked_predictions(slug), curriculum.goal_titles(slug)
     verdicts = [progress.predictions[name].right for name in predictions if name in progress.predictions]
     return ChapterSummary(
         slug=slug,

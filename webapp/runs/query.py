@@ -10,6 +10,7 @@ from werkzeug.datastructures import MultiDict
 
 from lessons.authoring import params
 from lessons.authoring.scenario import Run, Scenario, resolve_step, step_after
+from lessons.authoring.scenes import find_scene
 from lessons.catalog import contents, exercises
 from lessons.catalog.contents import Chapter
 from lessons.catalog.exercises import Exercise
@@ -25,7 +26,7 @@ from webapp.stage.view_state import DEFAULT_PACE_MS, MODES, TABS, Playback, View
 
 MAX_PACE_MS = 5_000
 PLAYBACK_FIELDS = ("step", "move", "to", "view", "play", "pace")
-VIEW_FIELDS = (*PLAYBACK_FIELDS, "tab")
+VIEW_FIELDS = (*PLAYBACK_FIELDS, "tab", "scene", "tried")
 
 
 def find_chapter(slug: str) -> Chapter:
@@ -120,7 +121,9 @@ def parse_scenario_query(
         raise BadRequestError(problems, "Invalid settings")
 
     run = get_run(scenario, settings)
-    view = view_at(run, run.last if scenario.interactive else 1, tab=tab, **options)
+    view = view_at(run, run.last if scenario.interactive else 1, tab=tab, tried=_parse_tried(run, query), **options)
+    if view.mode == "page" and (chapter := contents.chapter_of(scenario)):
+        view = replace(view, scene=find_scene(chapter.scenes, run, query.get("scene")))
     return replace(view, **parse_position(view, query, run.key_steps))
 
 
@@ -252,6 +255,16 @@ def parse_position(view: Playback, query: Mapping[str, str], names: Mapping[str,
     step = step_after(view.stops, step, moves) if moves else step
     stop_at = find_step(query["to"]) if "to" in query else None
     return {"step": step, "stop_at": stop_at, "playing": view.playing and step < (stop_at or view.last)}
+
+
+def _parse_tried(run: Run, query: Mapping[str, str]) -> frozenset[str]:
+    """Return the crash points in the `tried` field. Raises BadRequestError if the run doesn't have one of them."""
+    tried = frozenset(filter(None, query.get("tried", "").split(",")))
+    names = [point.name for point in run.scenario.crash_points(run.params)] if tried else []
+    if not tried <= set(names):
+        allowed = f"crash points separated by commas ({', '.join(names) or 'this run has none'})"
+        raise BadRequestError([params.invalid_value("tried", query["tried"], allowed)])
+    return tried
 
 
 def _parse_choice(

@@ -21,6 +21,7 @@ from lessons.catalog import excerpts
 from lessons.simulation import narration
 from lessons.simulation.durations import format_duration
 from lessons.simulation.recorder import Recorder, StepLimitReached, record
+from lessons.simulation.recording import find_source_line
 from lessons.simulation.scheduler import Crash
 from webapp.stage.svg import render_diagram
 from webapp.stage.templating import render
@@ -49,8 +50,10 @@ class EditorView(ViewState):
 
     @property
     def program_name(self) -> str:
-        """The name of the function that ran, or "" if it can't be found."""
-        program = self.run.recording.program
+        """The name of the first process's function, or else the driver's. Empty if it can't be found."""
+        recording = self.run.recording
+        places = [*(find_source_line(point.file, point.line) for point in recording.points), recording.program]
+        program = next((place for place in places if place and place.file.endswith("/programs.py")), None)
         try:
             return excerpts.find_function_at(program.file, program.line).name if program else ""
         except LookupError:
@@ -103,6 +106,8 @@ class EditedRun:
     def __init__(self, scenario: Scenario, settings: Any, original: Sequence[StepSummary], root: str = "") -> None:
         """Run the scenario. An exception raised before the first step propagates, since there is nothing to show."""
         self.error: BaseException | None = None
+        self.missed_crash: str | None = None
+        """The planned crash point, if the edited program finished without reaching it."""
         self._scenario, self._root = scenario, root
         self.run = Run(_tolerate_errors(scenario), settings, record(self._play, settings, scenario.step_limit))
         self.difference = find_difference(original, summarize(self.run))
@@ -121,6 +126,7 @@ class EditedRun:
         try:
             with redirect_stdout(output), redirect_stderr(output):
                 self._scenario.perform(settings, recorder)
+            self.missed_crash = next((fault.point for fault in recorder.faults.planned), None)
         except StepLimitReached:
             raise
         except BaseException as error:

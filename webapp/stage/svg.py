@@ -1,7 +1,7 @@
 """Render a diagram as SVG, and as text for screen readers. static/css/diagram.css holds the colors and fonts."""
 
 import textwrap
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from html import escape
 
@@ -24,20 +24,24 @@ ActionUrl = Callable[[Action], str]
 
 def render_diagram(diagram: Diagram, layouts: Sequence[str] = LAYOUTS, action_url: ActionUrl | None = None) -> Markup:
     """Return an <svg> for each layout, plus a text equivalent. Buttons are only drawn if `action_url` is given."""
+    pictures = Markup().join(render_picture(diagram, name, action_url) for name in layouts)
+    items = [f'<li data-box="{escape(box.id)}">{escape(describe_box(box))}</li>' for box in diagram.boxes]
+    items += [f"<li>{escape(sentence)}</li>" for sentence in describe_connections(diagram)]
+    attributes = 'class="visually-hidden" aria-label="Diagram" data-testid="diagram-text"'
+    return pictures + Markup(f"<ul {attributes}>{''.join(items)}</ul>")
+
+
+def render_picture(diagram: Diagram, layout_name: str, action_url: ActionUrl | None = None) -> Markup:
+    """Return the <svg> for one layout. Screen readers only get its buttons."""
+    layout: Layout = getattr(diagram, layout_name)
     interactive = action_url and any(box.actions for box in diagram.boxes)
     role = 'role="group" aria-label="Actions"' if interactive else 'aria-hidden="true"'
-    parts = []
-    for name in layouts:
-        layout: Layout = getattr(diagram, name)
-        parts.append(f'<svg class="{name}" viewBox="-2 -2 {layout.width + 4} {layout.height + 4}" {role}>')
-        parts += ['<g aria-hidden="true">', *_scene(diagram, layout), "</g>"]
-        for box in diagram.boxes:
-            if action_url and box.id in layout.areas:
-                parts += _buttons(box, layout.areas[box.id], action_url)
-        parts.append("</svg>")
-    items = "".join(f'<li data-box="{escape(box.id)}">{escape(describe_box(box))}</li>' for box in diagram.boxes)
-    parts.append(f'<ul class="visually-hidden" aria-label="Diagram" data-testid="diagram-text">{items}</ul>')
-    return Markup("".join(parts))
+    parts = [f'<svg class="{layout_name}" viewBox="-2 -2 {layout.width + 4} {layout.height + 4}" {role}>']
+    parts += ['<g aria-hidden="true">', *_contents(diagram, layout), "</g>"]
+    for box in diagram.boxes:
+        if action_url and box.id in layout.areas:
+            parts += _buttons(box, layout.areas[box.id], action_url)
+    return Markup("".join([*parts, "</svg>"]))
 
 
 def render_shapes(shapes: Sequence[Shape], width: float, height: float, description: str) -> Markup:
@@ -56,7 +60,35 @@ def describe_box(box: Box) -> str:
     return f"{title}: {body}" if body else title
 
 
-def _scene(diagram: Diagram, layout: Layout) -> Iterator[str]:
+def describe_connections(diagram: Diagram) -> list[str]:
+    """Return a sentence for each zone, and for each box that has arrows, as the wide layout draws them."""
+    areas = diagram.wide.areas
+    titles = {box.id: box.title for box in diagram.boxes if box.id in areas}
+    sentences = []
+    for zone in diagram.zones:
+        if inside := [
+            title for id, title in titles.items() if zone.id in areas and _contains(areas[zone.id], areas[id])
+        ]:
+            sentences.append(f"{zone.title}: {', '.join(inside)}")
+    for source, title in titles.items():
+        wires = [wire for wire in diagram.wires if wire.source == source and wire.target in titles]
+        if wires:
+            sentences.append(f"Arrows from {title}: {'; '.join(_describe_wire(wire, titles) for wire in wires)}")
+    return sentences
+
+
+def _describe_wire(wire: Wire, titles: Mapping[str, str]) -> str:
+    state = {"active": "happening now", "bad": "broken"}.get(wire.tone, "")
+    notes = ", ".join(filter(None, (state, wire.reply.strip("()"))))
+    return f"{wire.label} to {titles[wire.target]}".lstrip() + (f" ({notes})" if notes else "")
+
+
+def _contains(outer: Area, inner: Area) -> bool:
+    x, y = inner[0] + inner[2] / 2, inner[1] + inner[3] / 2
+    return outer[0] <= x <= outer[0] + outer[2] and outer[1] <= y <= outer[1] + outer[3]
+
+
+def _contents(diagram: Diagram, layout: Layout) -> Iterator[str]:
     for zone in diagram.zones:
         if area := layout.areas.get(zone.id):
             yield _rect(*area, f"zone {zone.tone}") + _text(area[0] + 12, area[1] + 20, zone.title, "zone-title")

@@ -8,7 +8,7 @@ from markupsafe import Markup
 from lessons.catalog import excerpts
 from lessons.catalog.excerpts import Excerpt
 from lessons.simulation import facts, narration
-from lessons.simulation.recording import SourceLine, Step
+from lessons.simulation.recording import SourceLine, Step, find_source_line
 from webapp.stage import highlight
 from webapp.stage.view_state import ViewState
 
@@ -64,7 +64,17 @@ def log_row(view: ViewState, number: int) -> LogRow:
 def log_rows(view: ViewState, limit: int = MAX_LOG_ROWS) -> list[LogRow]:
     """Return the most recent rows of the log, ending with the current step."""
     numbers = [*view.stops[: bisect_left(view.stops, view.step)], view.step]
+    while view.playing and view.is_skipped(numbers[-1]):  # The stream's next event adds these rows.
+        numbers.pop()
     return [log_row(view, number) for number in numbers[-limit:]]
+
+
+def new_log_rows(view: ViewState) -> list[LogRow]:
+    """Return the rows that Play adds on reaching the current step: the steps that it skipped, and the step itself."""
+    first = view.step
+    while first > 1 and view.is_skipped(first - 1):
+        first -= 1
+    return [log_row(view, number) for number in range(first, view.step + 1)]
 
 
 def cause_rows(view: ViewState) -> list[LogRow]:
@@ -83,14 +93,16 @@ def running_line(view: ViewState) -> RunningLine | None:
 
 
 def listings(view: ViewState) -> list[Listing]:
-    """Return the whole program with the helpers it uses, then the reference function that is running."""
-    program, calls = view.run.recording.program, view.moment.step.calls
-    shown = list(excerpts.find_with_dependencies(program.file, program.line)) if program else []
+    """Return the processes' functions, the driver and their helpers, then the reference function that is running."""
+    recording, calls = view.run.recording, view.moment.step.calls
+    processes = [find_source_line(point.file, point.line) for point in recording.points]
+    places = [place for place in (*processes, recording.program) if place]
+    shown = [excerpt for place in places for excerpt in excerpts.find_with_dependencies(place.file, place.line)]
     if calls and calls[-1].file.startswith("reference/"):
         shown.append(excerpts.find_function_at(calls[-1].file, calls[-1].line))
     return [
         Listing(excerpt, highlight.lines(excerpt), frozenset(call.line for call in calls if call.file == excerpt.file))
-        for excerpt in shown
+        for excerpt in dict.fromkeys(shown)
     ]
 
 

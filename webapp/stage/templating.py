@@ -10,9 +10,8 @@ from markupsafe import Markup, escape
 
 from lessons.authoring import params
 from lessons.simulation.durations import format_duration
-from webapp.stage import tabs
-from webapp.stage.goals import goal_progress
-from webapp.stage.svg import LAYOUTS, render_diagram
+from webapp.stage import tabs, your_turn
+from webapp.stage.svg import LAYOUTS, render_diagram, render_picture
 from webapp.stage.timeline import render_timeline
 
 ID_OR_DURATION = re.compile(r"\b(?:[a-z]+-\d+|\d[\d.,]* (?:ms|s|min|h|d))\b")
@@ -50,7 +49,7 @@ def environment() -> Environment:
     prepare(env)
     env.globals |= {"tabs": tabs, "fields": params.fields, "layouts": LAYOUTS}
     env.globals |= {"render_diagram": render_diagram, "render_timeline": render_timeline}
-    env.globals["goal_progress"] = goal_progress
+    env.globals |= {"your_turn": your_turn, "render_picture": render_picture}
     return env
 
 

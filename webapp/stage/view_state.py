@@ -13,12 +13,17 @@ from lessons.authoring.moment import Moment
 from lessons.authoring.outcome import Outcome
 from lessons.authoring.predictions import Prediction
 from lessons.authoring.scenario import Run, Scenario, step_after
+from lessons.authoring.scenes import Scene
+from lessons.simulation import facts
+from lessons.simulation.recording import SourceLine
 
 MODES = ("page", "present", "embed", "demo")
 """A "demo" is only the diagram and its playback, as on the start page."""
 TABS = ("log", "timeline", "code", "output", "tables", "why", "settings", "none")
 DEFAULT_PACE_MS = 1_400
 """The time between steps during playback."""
+STAGE_FRAGMENT = "#on-stage"
+"""Without JavaScript every link loads a page, and this fragment returns the learner to the scene on the stage."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -45,8 +50,12 @@ class Playback:
 
     @property
     def stops(self) -> Sequence[int]:
-        """The steps that playback visits."""
+        """The steps that the buttons move through."""
         raise NotImplementedError
+
+    @property
+    def fragment(self) -> str:
+        return ""
 
     @property
     def recorded_steps(self) -> int:
@@ -74,6 +83,16 @@ class Playback:
     def end_of_playback(self) -> int:
         return self.stop_at or self.last
 
+    @property
+    def play_stops(self) -> list[int]:
+        """The steps that Play visits, ending where it pauses."""
+        end = self.end_of_playback
+        return [*(number for number in self.stops if number < end and not self.is_skipped(number)), end]
+
+    def is_skipped(self, number: int) -> bool:
+        """Return whether Play passes over a step."""
+        return False
+
     def at(self, step: int, **changes: Any) -> Self:
         return replace(self, step=step, **changes)
 
@@ -91,7 +110,8 @@ class Playback:
 
     def url(self, suffix: str = "", **changes: object) -> str:
         """Return the URL of this view, or of a resource below it such as "/stream". See `query` for `changes`."""
-        return build_url(self.root + self.path + suffix, self.query(**changes))
+        url = build_url(self.root + self.path + suffix, self.query(**changes))
+        return url if suffix or changes.get("view") else url + self.fragment
 
     @property
     def stream_url(self) -> str:
@@ -105,11 +125,13 @@ class ViewState(Playback):
     run: Run
     tab: str = "log"
     scenarios: Sequence[Scenario] = ()
-    """The chapter's scenarios, for the buttons above the diagram."""
-    questions: Sequence[Prediction] = ()
-    """The unanswered questions about this run. Playback pauses at each."""
-    saved_goals: frozenset[str] = frozenset()
-    """The IDs of the goals in the learner's saved progress."""
+    """The chapter's scenarios, for the stage's menu."""
+    open_question: Prediction | None = None
+    """The question about this run that the learner has yet to answer. Playback pauses there."""
+    scene: Scene | None = None
+    """The scene that the run is shown beside, on a chapter's page."""
+    tried: frozenset[str] = frozenset()
+    """The crash points that the learner has tried before."""
 
     @property
     def scenario(self) -> Scenario:
@@ -125,7 +147,30 @@ class ViewState(Playback):
 
     @property
     def stops(self) -> Sequence[int]:
-        return self.run.recording.stops
+        return self.run.stops
+
+    @property
+    def fragment(self) -> str:
+        return STAGE_FRAGMENT if self.scene else ""
+
+    def is_skipped(self, number: int) -> bool:
+        return self.run.is_bookkeeping(number)
+
+    @property
+    def finished_crashes(self) -> frozenset[str]:
+        """The crash points whose results can be shown: those tried before, and this run's once it has ended."""
+        return self._tried_with_this_run if self.step == self.last else self.tried
+
+    @property
+    def _tried_with_this_run(self) -> frozenset[str]:
+        if self.scene and self.scene.offers_crashes and self.run.params.crash != params.NO_CRASH:
+            return self.tried | {self.run.params.crash}
+        return self.tried
+
+    @property
+    def running_lines(self) -> tuple[SourceLine, ...]:
+        """The lines that made this step happen. A crash comes before its line, so it has none."""
+        return () if isinstance(self.moment.fact, facts.Crashed) else self.moment.step.calls
 
     @cached_property
     def moment(self) -> Moment:
@@ -136,17 +181,23 @@ class ViewState(Playback):
         return self.scenario.outcome(self.moment)
 
     @property
-    def question(self) -> Prediction | None:
-        """The unanswered question that is asked at this step."""
-        return next((question for question in self.questions if question.asked_at == self.step), None)
+    def scene_question(self) -> Prediction | None:
+        """The scene's question, if it is about this very run."""
+        question = self.scene.prediction if self.scene else None
+        return question if question and question.params == self.run.params else None
 
     @property
     def end_of_playback(self) -> int:
-        pauses = [question.asked_at for question in self.questions if question.asked_at > self.step]
-        return min([self.stop_at or self.last, *pauses])
+        end, question = self.stop_at or self.last, self.open_question
+        return min(end, question.asked_at) if question and question.asked_at > self.step else end
 
     def view_query(self) -> dict[str, object]:
-        return {**super().view_query(), "tab": None if self.tab == default_tab(self.mode) else self.tab}
+        return {
+            **super().view_query(),
+            "tab": None if self.tab == default_tab(self.mode) else self.tab,
+            "scene": self.scene and self.scene.id,
+            "tried": ",".join(sorted(self.finished_crashes)) or None,
+        }
 
     def export_url(self, suffix: str, **more: object) -> str:
         """Return the URL of the whole run in another form, such as "/run.json"."""
@@ -154,13 +205,24 @@ class ViewState(Playback):
 
     def scenario_url(self, scenario: Scenario) -> str:
         """Return the URL of the start of another scenario, shown the same way."""
-        query = {name: value for name, value in self.view_query().items() if value not in (None, "why")}
-        return build_url(f"{self.root}/{scenario.slug}", query)
+        shown = {name: value for name, value in self.view_query().items() if name not in ("scene", "tried")}
+        query = {name: value for name, value in shown.items() if value not in (None, "why")}
+        return build_url(f"{self.root}/{scenario.slug}", query) + self.fragment
+
+    def crash_url(self, point: str, step: int) -> str:
+        """Return the URL that plays the run with a crash at another point, and remembers the points tried so far."""
+        tried = ",".join(sorted(self._tried_with_this_run)) or None
+        return self.url(crash=point, tried=tried, step=step, play=1)
 
     def setting_url(self, field: params.Field, text: str) -> str:
         """Return the URL for changing one setting. A finished run shows its new result, and any other plays anew."""
         position = {"step": "last"} if self.step == self.last else {"step": None, "play": 1}
-        return self.url("", **{field.name: None if text == field.default_text else text}, **position)
+        changes = {field.name: None if text == field.default_text else text, "tried": None, **position}
+        if self.scenario.crashing_process and field.name != "crash":
+            points = self.scenario.crash_points(replace(self.run.params, **{field.attribute: field.kind.parse(text)}))
+            if self.run.params.crash not in (point.name for point in points):  # The setting changes the program.
+                changes["crash"] = params.NO_CRASH
+        return self.url("", **changes)
 
     def action_url(self, action: Action) -> str:
         """Return the URL for an action: the same run, extended, and playing on from here."""
@@ -188,7 +250,7 @@ def build_url(path: str, query: Mapping[str, object]) -> str:
 
 @lru_cache(256)  # A stage has dozens of links, which share most of their fields.
 def _encode_field(name: str, value: str) -> str:
-    return urlencode({name: value})
+    return urlencode({name: value}, safe=",")
 
 
 def side_query(key: str, run: Run) -> dict[str, str]:

@@ -1,6 +1,7 @@
 """Save, show, export, import and delete a learner's progress."""
 
 from dataclasses import replace
+from urllib.parse import urlsplit
 
 from flask import Blueprint, Response, jsonify, make_response, redirect, render_template, request, url_for
 from werkzeug.exceptions import RequestEntityTooLarge
@@ -20,7 +21,8 @@ from webapp.learners.export import EXPECTED_FILE, MAX_FILE_BYTES, export_progres
 from webapp.learners.models import Progress
 from webapp.learners.repository import MAX_ATTEMPTS, Learner, TooManyAttempts, delete_learner
 from webapp.learners.summary import progress_context
-from webapp.views._goals import goals_reached_at
+from webapp.runs.query import find_chapter, find_scenario, parse_view_url
+from webapp.stage.your_turn import goal_report
 
 MAX_REQUEST_BYTES = MAX_FILE_BYTES + 10_000  # The largest import, plus the multipart headers.
 IMPORTS_PER_LEARNER = SharedRateLimit("imports", period_s=3600, per_client=20)
@@ -118,7 +120,7 @@ def _record_visit(slug: str, finished: bool) -> Response:
     place = without_root(without_trackers(request.form.get("place") or f"/{slug}"))
     if not places.is_in_chapter(place, slug):
         raise BadRequestError([params.invalid_value("place", place, f"a URL in this chapter, such as /{slug}?step=3")])
-    goals = goals_reached_at(place)
+    goals = _goals_reached_at(place)
 
     def update(learner: Learner) -> None:
         learner.save_place(place)
@@ -132,6 +134,17 @@ def _record_visit(slug: str, finished: bool) -> Response:
         return _saved(learner, link(place))
     later = slugs[slugs.index(slug) + 1 :]
     return _saved(learner, link(f"/{later[0]}") if later else url_for(".page"))
+
+
+def _goals_reached_at(url: str) -> list[str]:
+    """Return the IDs of the goals reached at a URL. The server runs it, so a browser can't just claim a goal."""
+    try:
+        scenario = find_scenario(urlsplit(url).path.strip("/"))
+        if not any(scene.goals and scene.scenario is scenario for scene in find_chapter(scenario.chapter_slug).scenes):
+            return []
+        return [goal.id for goal in goal_report(parse_view_url(url)).reached]
+    except (BadRequestError, NotFoundError):
+        return []
 
 
 def _parse_upload() -> Progress:

@@ -9,7 +9,6 @@ from flask import Blueprint, Response, copy_current_request_context, jsonify, re
 from werkzeug.exceptions import BadRequest
 
 from lessons.authoring.scenario import Run
-from lessons.catalog import contents
 from webapp.http import sse
 from webapp.http.limits import take_turn
 from webapp.http.rate_limit import client_network
@@ -63,17 +62,8 @@ def stream(path: str) -> Response:
 
     def load_view() -> ViewState:
         view = parse_scenario_query(find_scenario_or_recording(path), extra=("layout",))
-        chapter = contents.chapter_of(view.scenario)
-        predictions = chapter.predictions if chapter and view.mode == "page" else ()
-        pause = (view.scenario, view.run.params, view.stop_at)
-        return replace(
-            view,
-            questions=[
-                prediction
-                for prediction in predictions
-                if (prediction.scenario, prediction.params, prediction.asked_at) == pause
-            ],
-        )
+        question = view.scene_question
+        return replace(view, open_question=question) if question and question.asked_at == view.stop_at else view
 
     return _play(load_view, "_step_event.html", "stage.html")
 
@@ -104,10 +94,10 @@ def _play(load_view: Callable[[], Playback], step_template: str, final_template:
         view = small_view or reload_view()
         if number < end:
             return render(step_template, view=view.at(number), layouts=(layout,) if layout else LAYOUTS)
-        stage = render(final_template, view=view.at(number, playing=False, stop_at=None))
-        return render("_final_event.html", stage=stage)
+        paused = view.at(number, playing=False, stop_at=None)
+        return render("_final_event.html", view=paused, stage=render(final_template, view=paused))
 
-    return sse.play(view.step, [*(number for number in view.stops if number < end), end], view.pace_ms, render_event)
+    return sse.play(view.step, view.play_stops, view.pace_ms, render_event)
 
 
 def _json_chunks(run: Run) -> Iterator[str]:

@@ -6,13 +6,10 @@ from lessons.authoring import params
 from lessons.authoring.queue_factory import make_queue
 from lessons.authoring.scenario import Comparison, Control, Scenario, Side, first, nth
 from lessons.chapters.c02_job_queue import diagram, interactive, programs
-from lessons.chapters.c02_job_queue.goals import GOALS
 from lessons.chapters.c02_job_queue.outcomes import expect_one_receipt_per_job
 from lessons.simulation import facts
 from lessons.simulation.recorder import Recorder
 from lessons.simulation.services import Mailer
-
-__all__ = ["COMPARISON", "GOALS", "SCENARIOS"]
 
 
 @dataclass(frozen=True)
@@ -93,7 +90,6 @@ SCENARIOS = [
         actions=interactive.session_actions,
         caption=interactive.caption,
         interactive=True,
-        goals=GOALS,
     ),
 ]
 

@@ -6,8 +6,6 @@ from lessons.simulation import facts
 from lessons.simulation.durations import format_duration
 from lessons.simulation.narration import join_names, plural
 
-PREFETCH_JOBS = 4
-
 
 def lost_jobs(moment: Moment) -> list[str]:
     """Return the IDs of the jobs that a crashed worker acked but never finished."""
@@ -19,17 +17,23 @@ def lost_jobs(moment: Moment) -> list[str]:
 
 
 def expect_every_invoice(moment: Moment) -> Outcome:
-    """Expect an invoice for each job of the prefetch scenario."""
-    rendered = len(moment.steps(facts.SideEffect))
-    if lost := lost_jobs(moment):
-        summary = f"The crash lost {plural(len(lost), 'job')} that worker A had already acked: {join_names(lost)}."
-        evidence = [*moment.steps(facts.Acked, actor="worker A"), *moment.steps(facts.Crashed)]
-    else:
-        evidence = moment.steps(facts.LeaseExpired)
-        summary = f"The workers rendered {plural(rendered, 'invoice')} for {PREFETCH_JOBS} orders."
-        if redelivered := [fact.job.id for fact in moment.facts(facts.Claimed, attempt=2)]:
-            summary += f" The queue redelivered {join_names(redelivered)}."
-    return expect_count(moment, "invoice", rendered, PREFETCH_JOBS, summary, evidence)
+    """Expect one invoice for each job."""
+    jobs = [fact.job.id for fact in moment.facts(facts.Enqueued)]
+    invoices = moment.facts(facts.SideEffect)
+    missing = [job for job in jobs if not moment.steps(facts.SideEffect, job=job)]
+    sentences = []
+    if missing:
+        acked = " that had already been acked" if set(missing) == set(lost_jobs(moment)) else ""
+        sentences.append(f"No invoice was rendered for {plural(len(missing), 'job')}{acked}: {join_names(missing)}.")
+    if repeated := [invoice.key for invoice in invoices if invoice.count == 2]:
+        sentences.append(f"The invoice for order {join_names(repeated)} was rendered more than once.")
+    if not sentences:
+        sentences.append(f"The workers rendered {plural(len(invoices), 'invoice')} for {plural(len(jobs), 'job')}.")
+    if redelivered := [fact.job.id for fact in moment.facts(facts.Claimed, attempt=2)]:
+        sentences.append(f"The queue redelivered {join_names(redelivered)}.")
+    acks = [step for step in moment.steps(facts.Acked) if step.job in missing]
+    evidence = [*acks, *moment.steps(facts.Crashed), *moment.steps(facts.LeaseExpired)]
+    return expect_count(moment, "invoice", len(invoices), len(jobs) or 1, " ".join(sentences), evidence)
 
 
 def expect_clean_shutdown(moment: Moment) -> Outcome:

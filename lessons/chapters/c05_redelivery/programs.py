@@ -1,12 +1,12 @@
 """The programs that the chapter on at-least-once delivery runs and shows."""
 
 from lessons.simulation.program_helpers import (
-    crash,
     interrupt,
     is_running,
     kill,
     print,
     process,
+    run,
     run_processes,
     sleep,
     start,
@@ -17,75 +17,35 @@ from lessons.simulation.program_helpers import (
 ORDER = {"order_id": 1001, "email": "ada@example.com"}
 
 
-def crash_before_ack(queue, clock, mailer):
+def work_once(queue, mailer):
+    if job := queue.claim():
+        mailer.send_receipt(job.payload)
+        queue.ack(job.token)
+    return job
+
+
+def work_once_ack_first(queue, mailer):
+    if job := queue.claim():
+        queue.ack(job.token)
+        mailer.send_receipt(job.payload)
+    return job
+
+
+def two_workers(queue, clock, mailer, worker):
     with process("checkout"):
         queue.enqueue("send-receipt", ORDER)
 
-    with process("worker A"):
-        job = queue.claim()
-        mailer.send_receipt(job.payload)
-        crash()  # queue.ack(job.token) never runs
-    print("worker A sent the receipt, then crashed before ack")
+    if point := run("worker A", worker, queue, mailer).crashed_at:
+        done = "sent the receipt" if mailer.sent else "sent nothing"
+        print(f"worker A {done}, then crashed {point.replace('-', ' ')}")
 
-    with process("worker B"):
-        clock.advance(10_000)
-        print("after 10s, claimable again?", queue.claim() is not None)
+    clock.advance(10_000)
+    job = run("worker B", worker, queue, mailer).value
+    print("after 10s, claimable again?", job is not None)
 
-        clock.advance(20_000)  # the 30-second lease expires
-        job = queue.claim()
+    clock.advance(20_000)  # any lease that worker A still holds expires
+    if job := run("worker B", worker, queue, mailer).value:
         print("after 30s, delivered again: attempt", job.attempts)
-        mailer.send_receipt(job.payload)
-        queue.ack(job.token)
-
-    print("receipts sent:", mailer.sent)
-
-
-def crash_before_sending(queue, clock, mailer):
-    with process("checkout"):
-        queue.enqueue("send-receipt", ORDER)
-
-    with process("worker A"):
-        job = queue.claim()
-        crash("before it can send the receipt")
-
-    with process("worker B"):
-        clock.advance(30_000)  # the 30-second lease expires
-        job = queue.claim()
-        mailer.send_receipt(job.payload)
-        queue.ack(job.token)
-
-    print("receipts sent:", mailer.sent)
-
-
-def crash_after_ack(queue, clock, mailer):
-    with process("checkout"):
-        queue.enqueue("send-receipt", ORDER)
-
-    with process("worker A"):
-        job = queue.claim()
-        mailer.send_receipt(job.payload)
-        queue.ack(job.token)
-        crash("after it has finished the job")
-
-    with process("worker B"):
-        clock.advance(30_000)
-        print("after 30s, claimable again?", queue.claim() is not None)
-
-    print("receipts sent:", mailer.sent)
-
-
-def ack_before_sending(queue, clock, mailer):
-    with process("checkout"):
-        queue.enqueue("send-receipt", ORDER)
-
-    with process("worker A"):
-        job = queue.claim()
-        queue.ack(job.token)  # the queue now forgets the job
-        crash("before it can send the receipt")
-
-    with process("worker B"):
-        clock.advance(30_000)
-        print("after 30s, claimable again?", queue.claim() is not None)
 
     print("receipts sent:", mailer.sent)
 
@@ -192,24 +152,27 @@ def deploy(queue, invoices, sigterm, on_sigterm, work_ms):
     run_processes()
 
 
+def work_on_batch(queue, invoices, ack, count):
+    jobs = [job for _ in range(count) if (job := queue.claim())]
+    if ack == "fetch":
+        for job in jobs:
+            queue.ack(job.token)
+    for job in jobs:
+        if ack == "start":
+            queue.ack(job.token)
+        invoices.render(job.payload)
+        if ack == "after":
+            queue.ack(job.token)
+
+
 def prefetch(queue, clock, invoices, ack, count):
     with process("checkout"):
         for order_id in (1001, 1002, 1003, 1004):
             queue.enqueue("render-invoice", {"order_id": order_id})
 
-    with process("worker A"):
-        fetched = [queue.claim() for _ in range(count)]
-        if ack == "fetch":
-            for job in fetched:
-                queue.ack(job.token)
-        elif ack == "start":
-            queue.ack(fetched[0].token)
-        crash("while it renders the first invoice")
+    run("worker A", work_on_batch, queue, invoices, ack, count)
 
-    with process("worker B"):
-        clock.advance(30_000)  # any leases that worker A still holds expire
-        print("jobs left:", queue.pending, "of 4")
-        while queue.pending:
-            job = queue.claim()
-            invoices.render(job.payload)
-            queue.ack(job.token)
+    clock.advance(30_000)  # any leases that worker A still holds expire
+    print("jobs left:", queue.pending)
+    for _ in range(queue.pending):
+        run("worker B", work_on_batch, queue, invoices, "after", 1)

@@ -17,21 +17,13 @@ from lessons.simulation.services import InvoiceRenderer, Mailer
 
 @dataclass(frozen=True)
 class CrashSettings:
-    crash: str = params.choice(
-        "before-ack",
-        {"before-email": "Before the email", "before-ack": "After the email", "after-ack": "After the ack"},
-        label="Worker A crashes",
-    )
+    crash: str = params.crash_point("before-ack", process="worker A", aliases={"before-email": "before-send-receipt"})
     queue: str = queue_setting("The hardened queue can't prevent this duplicate either.")
 
 
 def run_crash(settings: CrashSettings, recorder: Recorder) -> None:
-    program = {
-        "before-email": programs.crash_before_sending,
-        "before-ack": programs.crash_before_ack,
-        "after-ack": programs.crash_after_ack,
-    }[settings.crash]
-    recorder.play(program, make_queue(recorder, settings.queue), recorder.clock, Mailer(recorder))
+    queue, mailer = recorder.faults.wrap(make_queue(recorder, settings.queue)), recorder.faults.wrap(Mailer(recorder))
+    recorder.play(programs.two_workers, queue, recorder.clock, mailer, programs.work_once)
 
 
 @dataclass(frozen=True)
@@ -55,12 +47,14 @@ def run_slow_job(settings: SlowJobSettings, recorder: Recorder) -> None:
 
 @dataclass(frozen=True)
 class AckSettings:
+    crash: str = params.crash_point("before-send-receipt", process="worker A")
     ack: str = params.choice("before", {"before": "Before the work", "after": "After the work"}, label="Worker acks")
 
 
 def run_early_ack(settings: AckSettings, recorder: Recorder) -> None:
-    program = programs.ack_before_sending if settings.ack == "before" else programs.crash_before_sending
-    recorder.play(program, make_queue(recorder), recorder.clock, Mailer(recorder))
+    queue, mailer = recorder.faults.wrap(make_queue(recorder)), recorder.faults.wrap(Mailer(recorder))
+    worker = programs.work_once_ack_first if settings.ack == "before" else programs.work_once
+    recorder.play(programs.two_workers, queue, recorder.clock, mailer, worker)
 
 
 @dataclass(frozen=True)
@@ -112,10 +106,11 @@ class PrefetchSettings:
         "fetch", {"fetch": "On fetch", "start": "At the start", "after": "After the work"}, label="Worker A acks"
     )
     prefetch: int = params.integer(3, low=1, high=3, label="Prefetch", help="How many jobs worker A fetches at once.")
+    crash: str = params.crash_point("before-render", process="worker A")
 
 
 def run_prefetch(settings: PrefetchSettings, recorder: Recorder) -> None:
-    queue, invoices = make_queue(recorder), InvoiceRenderer(recorder)
+    queue, invoices = recorder.faults.wrap(make_queue(recorder)), recorder.faults.wrap(InvoiceRenderer(recorder))
     recorder.play(programs.prefetch, queue, recorder.clock, invoices, settings.ack, settings.prefetch)
 
 
@@ -141,18 +136,16 @@ SCENARIOS = [
         diagram=diagram.draw,
         outcome=expect_one_receipt,
         key_steps=KEY_STEPS,
-        controls=[Control("crash")],
     ),
     Scenario(
         name="ack-early",
         title="Ack before the work",
-        intro="Worker A will crash again, this time before it sends Ada's receipt.",
+        intro="Ada has paid and should get one receipt. Two workers share the queue.",
         Params=AckSettings,
         run=run_early_ack,
         diagram=diagram.draw,
         outcome=expect_one_receipt,
         key_steps=KEY_STEPS,
-        controls=[Control("ack")],
     ),
     Scenario(
         name="short-lease",
@@ -204,7 +197,7 @@ SCENARIOS = [
     Scenario(
         name="prefetch",
         title="Crash with prefetched jobs",
-        intro="Four invoices are due. Worker A fetches its jobs in advance, and is about to crash.",
+        intro="Four invoices are due. Worker A fetches its jobs in advance.",
         Params=PrefetchSettings,
         run=run_prefetch,
         diagram=diagram.draw_prefetch,

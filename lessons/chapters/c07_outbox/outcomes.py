@@ -40,7 +40,7 @@ def after_early_enqueue(moment: Moment) -> Outcome:
 
 
 def after_relay_crash(moment: Moment) -> Outcome:
-    outcome = expect_one_receipt(moment, "Bola", 1002)
+    outcome = expect_one_receipt(moment)
     causes = (*moment.steps(facts.Crashed), *moment.steps(facts.Enqueued), *moment.steps(facts.DuplicateIgnored))
     return replace(outcome, evidence=(*causes, *outcome.evidence))
 

@@ -60,7 +60,6 @@ if (form) {
     addEventListener(type, onInteraction, { passive: true, capture: true });
   }
   addEventListener("visibilitychange", () => document.hidden && saveProgress());
-  // The server works out which goals a place reaches, so every action in an interactive run is saved.
-  document.addEventListener("stage:change", () => document.querySelector("#stage[data-session]") && saveProgress());
+  document.addEventListener("goal:reached", saveProgress); // The server works out which goals a place reaches.
   addEventListener("pagehide", saveProgress);
 }

@@ -31,8 +31,8 @@ export function urlOf(link) {
   return url;
 }
 
-/** Show the stage at a URL. If several requests overlap, the last one wins. */
-export async function go(url) {
+/** Show the stage at a URL. If several requests overlap, the last one wins. `replace` avoids a history entry. */
+export async function go(url, { replace = false } = {}) {
   const request = ++latestRequest;
   stage().querySelector("[id^='stream-']")?.remove();
   stage().ariaBusy = "true";
@@ -42,6 +42,7 @@ export async function go(url) {
     const restoreFocus = rememberFocus();
     await htmx.swap({ text, target: stage(), swap: "outerMorph", sourceElement: document.body });
     restoreFocus();
+    if (replace) shownEntry = null;
     afterChange();
   } catch (error) {
     showStatus(error instanceof StageError ? error.message : "Can't reach the server. Please try again.");
@@ -102,6 +103,7 @@ export function afterChange() {
 }
 
 function updateHistory(url) {
+  url.hash = ""; // The fragment is only for browsers without JavaScript.
   if (shownEntry === null || shownEntry === entryFor(url)) history.replaceState(null, "", url);
   else history.pushState(null, "", url);
   shownUrl = url;

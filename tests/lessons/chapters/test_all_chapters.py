@@ -22,11 +22,13 @@ def test_first_scenario_prints_its_expected_output(chapter):
     assert "".join(f"{line}\n" for line in output) == excerpts.read_source(f"{chapter.folder}/expected.txt")
 
 
-@CHAPTERS_WITH_STAGE
+@pytest.mark.parametrize(
+    "chapter", [chapter for chapter in contents.chapters() if chapter.comparison], ids=lambda chapter: chapter.slug
+)
 def test_comparison_sets_a_bad_outcome_against_a_good_one(chapter):
     def status(side):
         scenario = chapter.scenario(side.scenario)
-        return scenario.play(**vars(params.parse(scenario.Params, side.settings))).outcome().status
+        return scenario.play(**vars(scenario.parse(side.settings))).outcome().status
 
     assert (status(chapter.comparison.broken), status(chapter.comparison.fixed)) == ("bad", "good")
 
@@ -64,11 +66,11 @@ def check_any_settings(scenario, examples):
     @given(st.fixed_dictionaries({field.name: setting_texts(field) for field in params.fields(scenario.Params)}))
     def check(texts):
         try:
-            values = params.parse(scenario.Params, texts)
+            values = scenario.parse(texts)
         except params.ValidationError:
             reject()  # Some combinations conflict. Hypothesis fails the test if it finds none that runs.
         run = Run(scenario, values, scenario.record(values))
-        stops = run.recording.stops
+        stops = run.stops
         for number in [*stops[:: len(stops) // 25 + 1], run.last]:
             moment = run.at(number)
             assert all(queue.balanced for queue in moment.state.queues)

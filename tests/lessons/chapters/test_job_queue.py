@@ -3,7 +3,6 @@ import random
 import pytest
 
 from lessons.authoring import params
-from lessons.authoring.goals import reached_ids
 from lessons.catalog import contents
 from lessons.chapters.c02_job_queue.goals import GOALS
 from lessons.chapters.c02_job_queue.interactive import MAX_OPERATIONS, Session
@@ -56,7 +55,7 @@ def test_a_solution_uses_only_buttons_that_are_on_screen(goal):
 
 def test_acking_without_sending_loses_the_job_and_does_not_count_as_finishing_it():
     run = BY_HAND.play(ops="enqueue claim.A ack.A")
-    assert (run.outcome().status, reached_ids(GOALS, run.end)) == ("bad", ["first-job"])
+    assert (run.outcome().status, [goal.id for goal in GOALS if goal.is_reached(run.end)]) == ("bad", ["first-job"])
 
 
 def test_a_worker_offers_only_what_it_can_do():
@@ -111,4 +110,4 @@ def test_every_button_does_something_and_the_counts_always_add_up(queue, seed):
         assert run.end.steps(facts.Noted, topic="skipped") == []
         assert run.caption("last")
         assert run.outcome().summary
-    assert "first-job" in reached_ids(GOALS, run.end)
+    assert "first-job" in [goal.id for goal in GOALS if goal.is_reached(run.end)]

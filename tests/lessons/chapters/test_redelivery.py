@@ -16,7 +16,7 @@ def senders(run):
 @pytest.mark.parametrize("queue", ["basic", "hardened"])
 @pytest.mark.parametrize(
     ("crash", "expected"),
-    [("before-email", ["worker B"]), ("before-ack", ["worker A", "worker B"]), ("after-ack", ["worker A"])],
+    [("before-send-receipt", ["worker B"]), ("before-ack", ["worker A", "worker B"]), ("after-ack", ["worker A"])],
 )
 def test_only_a_crash_between_the_email_and_the_ack_causes_a_duplicate(crash, expected, queue):
     assert senders(play("crash-before-ack", crash=crash, queue=queue)) == expected

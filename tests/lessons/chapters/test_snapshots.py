@@ -14,7 +14,7 @@ from lessons.authoring import params
 from lessons.authoring.scenario import Run, Scenario
 from lessons.catalog import contents
 from lessons.simulation.durations import format_duration
-from webapp.stage.svg import describe_box
+from webapp.stage.svg import describe_box, describe_connections
 
 MAX_LISTED_STEPS = 60
 """The snapshot of a longer run has only its named steps."""
@@ -38,13 +38,22 @@ def describe_run(run: Run, with_diagrams: bool) -> Iterator[str]:
         if is_last or (names and with_diagrams):
             outcome = run.outcome(step.number)
             yield f"{'':13}| Outcome ({outcome.status}): {outcome.label}"
-            yield from (f"{'':13}| {describe_box(box)}" for box in run.scenario.diagram(run.at(step.number)).boxes)
+            diagram = run.scenario.diagram(run.at(step.number))
+            yield from (f"{'':13}| {describe_box(box)}" for box in diagram.boxes)
+            if with_diagrams:  # The other arrows and the zones are the same at every step.
+                yield from (f"{'':13}| {text}" for text in describe_connections(diagram) if is_last or "(" in text)
     yield ""
 
 
 def variants(scenario: Scenario) -> Iterator[object]:
-    """Yield the settings that a learner can reach with one click."""
+    """Yield the settings of the scenario's scenes, and those that a learner can reach with one click."""
     default, fields = scenario.Params(), {field.name: field for field in params.fields(scenario.Params)}
+    for scene in contents.chapter(scenario.chapter_slug).scenes:
+        if scene.scenario is scenario:
+            yield scene.params
+            yield from (replace(scene.params, **goal.solution) for goal in scene.goals)
+            if scene.offers_crashes:
+                yield from (replace(scene.params, crash=point.name) for point in scenario.crash_points(scene.params))
     for control in scenario.controls:
         field = fields[control.setting]
         for text in control.values or dict(field.kind.options):

@@ -6,7 +6,7 @@ from bs4 import BeautifulSoup
 from lessons.catalog import contents
 from webapp.stage.view_state import TABS
 
-QUESTION = "/redelivery/questions/receipts-after-a-crash"
+QUESTION = "/redelivery/questions/receipts-without-a-crash"
 
 
 def page(response):
@@ -21,7 +21,7 @@ def part(response, test_id):
 def test_every_link_and_icon_in_a_chapter_exists(client, chapter):
     html = page(client.get(f"/{chapter.slug}"))
     assert {use["href"][1:] for use in html.select("use")} <= {symbol["id"] for symbol in html.select("symbol")}
-    assert len(html.select("[data-testid=question]")) == len(chapter.predictions)
+    assert len(html.select("[data-testid=question]")) == len(chapter.asked_predictions)
 
     fragments = {}
     for link in html.select('.prose a[href^="/"]'):
@@ -67,28 +67,28 @@ def test_the_timeline_shows_a_lease_outliving_its_crashed_holder(client):
 
 
 def test_playback_stops_at_a_question_until_it_is_answered(client):
-    assert "to=5" in page(client.get("/redelivery?play=1")).select_one("[id^=stream-]")["hx-sse:connect"]
-    client.post(QUESTION, data={"answer": "two-the-job-runs-again"})
-    assert "to=" not in page(client.get("/redelivery?play=1")).select_one("[id^=stream-]")["hx-sse:connect"]
+    assert "to=3" in page(client.get("/redelivery/short-lease?play=1")).select_one("[id^=stream-]")["hx-sse:connect"]
+    client.post(QUESTION, data={"answer": "two-both-workers-run-the-job"})
+    assert "to=" not in page(client.get("/redelivery/short-lease?play=1")).select_one("[id^=stream-]")["hx-sse:connect"]
 
 
 def test_the_first_answer_counts_and_its_feedback_stays(client):
-    client.post(QUESTION, data={"answer": "one-the-work-is-done"})
-    client.post(QUESTION, data={"answer": "two-the-job-runs-again"})
+    client.post(QUESTION, data={"answer": "one-worker-a-is-still-alive"})
+    client.post(QUESTION, data={"answer": "two-both-workers-run-the-job"})
     question = part(client.get("/redelivery"), "question")
     assert "Not quite" in question.text
-    assert question.details.has_attr("open")
+    assert "both workers finish it" in question.select_one(".verdict").text
 
 
 def test_an_answer_gets_feedback_even_if_it_cannot_be_saved(make_app, tmp_path):
     (tmp_path / "file").write_text("")
     client = make_app(DATABASE=str(tmp_path / "file" / "below-a-file")).test_client()
-    response = client.post(QUESTION, data={"answer": "two-the-job-runs-again"}, follow_redirects=True)
+    response = client.post(QUESTION, data={"answer": "two-both-workers-run-the-job"}, follow_redirects=True)
     assert "Correct" in part(response, "feedback").text
 
 
 def test_an_embed_can_be_framed_and_ignores_the_learner(client):
-    client.post(QUESTION, data={"answer": "one-the-work-is-done"})
+    client.post(QUESTION, data={"answer": "one-worker-a-is-still-alive"})
     response = client.get("/redelivery?view=embed")
     assert "frame-ancestors *" in response.headers["Content-Security-Policy"]
     assert "Cookie" not in response.vary
@@ -139,7 +139,7 @@ def test_an_unknown_answer_is_rejected(client):
 
 
 def test_the_position_in_a_long_run_counts_the_steps_that_playback_visits(client):
-    stops = contents.scenario("retries/crowd").play().recording.stops
+    stops = contents.scenario("retries/crowd").play().stops
 
     position = part(client.get(f"/retries/crowd?step={stops[-2]}"), "position")
 

@@ -134,12 +134,12 @@ def test_unedited_scenarios_match_the_server_with_only_the_bundled_files(run_job
 
 
 def test_edited_runs_show_their_output_differences_and_errors(run_jobs, edit_job):
-    claim = "job = queue.claim()"
+    claim = "job := queue.claim()"
     printing, raising, unparsable = run_jobs(
         [
             edit_job(old="job.attempts += 1", new="job.attempts += 1; print(6, 7, sep='x')", file="job_queue.py"),
             edit_job(old=claim, new=f"{claim}.oops"),
-            edit_job(old=claim, new="job ="),
+            edit_job(old=claim, new="job :="),
         ]
     )
 

@@ -35,8 +35,8 @@ def test_json_for_one_step_has_the_state(client):
 
 def test_stream_plays_from_a_step_to_a_step(client):
     response = client.get("/redelivery/stream?step=first-claim&to=lease-expires&pace=0")
-    assert event_ids(response) == [4, 5, 6, 7, 8, 9]
-    assert response.text.count('hx-target="#log"') == 5
+    assert event_ids(response) == [4, 5, 7, 9]  # Steps 6 and 8 only move the clock.
+    assert response.text.count('hx-target="#log"') == 3
     assert response.text.count('hx-target="#stage"') == 1
     assert "event: done" in response.text
 
@@ -47,7 +47,7 @@ def test_stream_resumes_after_the_last_event_id(client):
 
 def test_stream_sends_only_the_requested_layout_until_its_last_event(client):
     response = client.get("/redelivery/stream?pace=0&layout=tall")
-    assert (response.text.count('<svg class="tall"'), response.text.count('<svg class="wide"')) == (12, 1)
+    assert (response.text.count('<svg class="tall"'), response.text.count('<svg class="wide"')) == (10, 1)
 
 
 @pytest.mark.parametrize(

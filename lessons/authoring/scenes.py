@@ -1,0 +1,104 @@
+"""Scenes: the passages of a chapter, each with the one run that the stage shows while it is being read.
+
+A heading starts a scene if `{{ scene URL }}` follows it. See docs/authoring.md.
+"""
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+from urllib.parse import parse_qsl, urlsplit
+
+from lessons.authoring.goals import Goal
+from lessons.authoring.predictions import Prediction
+from lessons.authoring.scenario import Run, Scenario
+
+GOING_FURTHER = "Going further"
+HEADING = re.compile(r"^(?=#{2,3} )", re.MULTILINE)
+
+
+@dataclass(frozen=True, eq=False, kw_only=True)
+class Section:
+    """A heading and the text below it. `text` is Markdown, and includes the heading."""
+
+    id: str
+    title: str
+    text: str
+    advanced: bool
+    """Whether it comes after the main path, under "Going further"."""
+
+
+@dataclass(frozen=True, eq=False, kw_only=True)
+class Scene(Section):
+    """A section with a run."""
+
+    scenario: Scenario
+    params: Any
+    step: str
+    """The step that the scene opens at: a number, a name or "last"."""
+    prediction: Prediction | None
+    goals: tuple[Goal, ...]
+    offers_crashes: bool
+    """Whether it has a listing with "Crash here" links."""
+
+
+def parse_sections(
+    text: str, scenarios: Sequence[Scenario], predictions: Sequence[Prediction], goals: Sequence[Goal]
+) -> tuple[Section, ...]:
+    """Split a chapter's Markdown at its headings. Raises ValueError if a directive names something unknown."""
+    opening, *passages = HEADING.split(text)
+    if opening.strip():
+        raise ValueError("a chapter with a stage needs a heading right after its summary")
+    scenarios_by_path = {f"/{scenario.slug}": scenario for scenario in scenarios}
+    predictions_by_name = {prediction.name: prediction for prediction in predictions}
+    goals_by_id = {goal.id: goal for goal in goals}
+
+    sections: list[Section] = []
+    advanced = False
+    for passage in passages:
+        title = passage.partition("\n")[0].lstrip("# ")
+        advanced = advanced or title == GOING_FURTHER
+        directives = dict(re.findall(r"^\{\{ ([a-z-]+) ?(.*?) \}\}$", passage, re.MULTILINE))
+        if "scene" not in directives:
+            if directives.keys() & {"question", "goals", "crash-here"}:
+                raise ValueError(f'"{title}" needs a scene for its question, goals or crash points')
+            sections.append(Section(id=slugify(title), title=title, text=passage, advanced=advanced))
+            continue
+        url = urlsplit(directives["scene"])
+        scenario, query = _look_up(scenarios_by_path, url.path), dict(parse_qsl(url.query))
+        step = query.pop("step", "last" if scenario.interactive else "1")
+        scene = Scene(
+            id=slugify(title),
+            title=title,
+            text=passage,
+            advanced=advanced,
+            scenario=scenario,
+            params=scenario.parse(query),
+            step=step,
+            prediction=_look_up(predictions_by_name, directives["question"]) if "question" in directives else None,
+            goals=tuple(_look_up(goals_by_id, id) for id in directives.get("goals", "").split()),
+            offers_crashes="crash-here" in directives,
+        )
+        sections.append(scene)
+    return tuple(sections)
+
+
+def find_scene(scenes: Sequence[Scene], run: Run, id: str | None = None) -> Scene | None:
+    """Return the scene that a run belongs beside: the one with this ID, or else the closest match for its settings."""
+
+    def distance(scene: Scene) -> tuple[bool, int, bool]:
+        differences = sum(value != getattr(run.params, name) for name, value in vars(scene.params).items())
+        return scene.id != id, differences, not scene.offers_crashes
+
+    return min((scene for scene in scenes if scene.scenario is run.scenario), key=distance, default=None)
+
+
+def slugify(title: str) -> str:
+    """Return the URL fragment for a heading."""
+    return re.sub(r"[^a-z0-9]+", "-", title.lower()).strip("-")
+
+
+def _look_up(known: Mapping[str, Any], name: str) -> Any:
+    if name not in known:
+        raise ValueError(f"the text refers to {name}, but the chapter only has: {', '.join(known) or 'none'}")
+    return known[name]

@@ -1,0 +1,164 @@
+// Keeps the stage and the chapter's text together. The stage shows the scene being read, and the scene shows the
+// running line, the goals reached and, once the run has played, the answer to its question.
+
+import { showStatus } from "../lib/status.js";
+import { go, isInteractive, isPlaying, stage } from "./navigation.js";
+
+const READING_LINE = 0.45; // as a fraction of the window's height
+const SETTLE_MS = 120;
+const LAST_FRAME_MS = 2_000; // how long a narrow screen stays on the run before it returns to the answer
+
+const sideBySide = matchMedia("(width >= 1000px)");
+const scenes = [...document.querySelectorAll(".scene")];
+const slot = document.getElementById("on-stage");
+const currentScene = () => slot.closest(".scene");
+
+/** The unmarked answer whose run is playing, if any. */
+let waiting = null;
+
+function isInView(element) {
+  const { top, bottom } = element.getBoundingClientRect();
+  return top < innerHeight * 0.9 && bottom > innerHeight * 0.2;
+}
+
+function sceneAtReadingLine() {
+  return scenes.findLast((scene) => scene.getBoundingClientRect().top < innerHeight * READING_LINE) ?? scenes[0];
+}
+
+/** Move the stage into a scene. */
+function select(scene) {
+  if (scene === currentScene()) return;
+  const focused = slot.contains(document.activeElement) ? document.activeElement : null;
+  currentScene().classList.remove("current");
+  scene.classList.add("current");
+  scene.append(slot);
+  focused?.focus({ preventScroll: true });
+}
+
+/** Show a scene's run as the learner left it, and keep the tab and the speed that they chose. */
+function enter(scene) {
+  const [url, shown] = [new URL(scene.dataset.opens, location.href), new URLSearchParams(location.search)];
+  for (const name of ["tab", "pace"]) {
+    if (shown.has(name) && shown.get(name) !== "why") url.searchParams.set(name, shown.get(name));
+    else url.searchParams.delete(name);
+  }
+  select(scene);
+  go(url, { replace: true });
+}
+
+// Scrolling
+
+let lastAtLine = null;
+let timer;
+
+function followReader() {
+  const scene = sceneAtReadingLine();
+  // A click in a neighboring scene keeps the stage until the reader moves on.
+  const hasMovedOn = scene !== lastAtLine || !isInView(currentScene());
+  lastAtLine = scene;
+  if (sideBySide.matches && hasMovedOn && scene !== currentScene()) enter(scene);
+}
+
+function scrollToCurrentScene() {
+  if (sideBySide.matches && currentScene() === scenes[0]) scrollTo(0, 0);
+  else slot.scrollIntoView();
+  lastAtLine = sceneAtReadingLine();
+}
+
+addEventListener("scroll", () => {
+  clearTimeout(timer);
+  timer = setTimeout(followReader, SETTLE_MS);
+});
+
+// A link in the text plays in its own scene. On a narrow screen, the stage is below that scene's text.
+document.addEventListener("click", (event) => {
+  const link = event.target.closest(".scene a[data-stage]");
+  if (!link || slot.contains(link) || event.ctrlKey || event.metaKey || event.shiftKey) return;
+  select(link.closest(".scene"));
+  if (sideBySide.matches) return;
+  slot.scrollIntoView();
+  if (link.matches(".still")) slot.focus({ preventScroll: true });
+});
+
+// Questions
+
+document.addEventListener("htmx:after:swap", async () => {
+  const answer = document.querySelector(".question [data-plays]");
+  if (!answer) return;
+  const url = new URL(answer.dataset.plays, location.href);
+  url.searchParams.set("pace", new URLSearchParams(location.search).get("pace") ?? "");
+  if (!url.searchParams.get("pace")) url.searchParams.delete("pace");
+  delete answer.dataset.plays;
+  markAnswer();
+  select(answer.closest(".scene"));
+  answer.focus({ preventScroll: true });
+  if (!sideBySide.matches) slot.scrollIntoView();
+  await go(url);
+  waiting = answer;
+  if (!isPlaying()) markAnswer();
+});
+
+function markAnswer() {
+  if (!waiting) return;
+  const question = waiting.closest(".question");
+  const hadFocus = waiting.contains(document.activeElement);
+  waiting.remove();
+  waiting = null;
+  question.querySelector(".verdict").hidden = false;
+  if (!currentScene().contains(question)) return;
+
+  const feedback = question.querySelector(".feedback");
+  if (hadFocus) feedback.focus({ preventScroll: true });
+  if (sideBySide.matches) {
+    feedback.scrollIntoView({ block: "nearest" });
+  } else if (hadFocus) {
+    setTimeout(() => isInView(slot) && feedback.scrollIntoView({ block: "center" }), LAST_FRAME_MS);
+  }
+}
+
+// Following the stage
+
+function markRunningLines() {
+  const running = stage().querySelector("[data-lines]").dataset.lines.split(" ");
+  for (const line of document.querySelectorAll(".scene .source[data-file] .line")) {
+    const place = `${line.closest("[data-file]").dataset.file}:${line.dataset.line}`;
+    line.classList.toggle("current", currentScene().contains(line) && running.includes(place));
+  }
+}
+
+function markGoals() {
+  const feedback = currentScene().querySelector(".goal-feedback");
+  const goals = (feedback?.dataset.reached ?? "").split(" ").map((id) => document.getElementById(`goal-${id}`));
+  const reached = goals.filter((goal) => goal && !goal.matches(".reached"));
+  if (!reached.length) return;
+  for (const goal of reached) goal.classList.add("reached");
+  document.dispatchEvent(new CustomEvent("goal:reached"));
+  if (sideBySide.matches) feedback.scrollIntoView({ block: "nearest" });
+  else showStatus(feedback.querySelector(".reached")?.textContent ?? "Goal reached.");
+}
+
+function rememberPlace() {
+  currentScene().dataset.opens = stage().querySelector("[data-url]").dataset.url;
+}
+
+document.addEventListener("stage:change", () => {
+  const scene = scenes.find((scene) => scene.dataset.scene === stage().dataset.scene);
+  if (scene && scene !== currentScene()) {
+    select(scene);
+    scrollToCurrentScene();
+  }
+  rememberPlace();
+  markRunningLines();
+  markGoals();
+  if (!isPlaying()) markAnswer();
+});
+
+// A link to a run opens on its scene, and a link to a heading opens on that heading's run.
+rememberPlace();
+if (location.hash && location.hash !== "#on-stage") {
+  followReader();
+} else if (currentScene() !== scenes[0] || isInteractive() || new URLSearchParams(location.search).has("step")) {
+  scrollToCurrentScene();
+} else {
+  lastAtLine = scenes[0];
+}

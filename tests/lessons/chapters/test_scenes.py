@@ -1,0 +1,77 @@
+"""The rules that keep a chapter's text and its stage in agreement. See docs/authoring.md."""
+
+import re
+from dataclasses import replace
+from urllib.parse import parse_qsl, urlsplit
+
+import pytest
+
+from lessons.authoring.params import NO_CRASH
+from lessons.catalog import contents
+from lessons.simulation import facts
+
+CHAPTERS = [chapter for chapter in contents.chapters_with_stage() if "## Takeaway" in chapter.text]
+SCENES = [scene for chapter in CHAPTERS for scene in chapter.scenes]
+
+
+def each(scenes):
+    return pytest.mark.parametrize("scene", scenes, ids=lambda scene: f"{scene.scenario.chapter_slug}#{scene.id}")
+
+
+def play(scene, **changes):
+    return scene.scenario.play(**vars(replace(scene.params, **changes)))
+
+
+@pytest.mark.parametrize("chapter", CHAPTERS, ids=lambda chapter: chapter.slug)
+def test_a_chapter_opens_with_its_first_scenario_and_has_a_scene_for_every_other(chapter):
+    assert chapter.sections[0] is chapter.scenes[0]
+    assert chapter.scenes[0].scenario is chapter.scenarios[0]
+    assert {scene.scenario for scene in chapter.scenes} == set(chapter.scenarios)
+    assert len({section.id for section in chapter.sections}) == len(chapter.sections)
+
+
+def test_goal_ids_are_unique():
+    ids = [goal.id for chapter in contents.chapters() for goal in chapter.goals]
+    assert len(ids) == len(set(ids))
+
+
+@each(SCENES)
+def test_links_in_a_scene_stay_within_its_run(scene):
+    """Under "Going further", a link may also change the scenario's settings."""
+    assert play(scene).step_number(scene.step)
+    for link in re.findall(rf"\]\((/{scene.scenario.chapter_slug}\b[^)#]*)\)", scene.text):
+        url = urlsplit(link)
+        settings = {name: value for name, value in parse_qsl(url.query) if name not in ("step", "tab", "play", "to")}
+        assert url.path == f"/{scene.scenario.slug}", link
+        assert scene.advanced or scene.scenario.parse(settings) == scene.params, link
+
+
+@each([scene for scene in SCENES if scene.prediction])
+def test_a_scene_with_a_question_opens_where_it_is_asked_and_ends_with_it(scene):
+    question, run = scene.prediction, play(scene)
+    assert (scene.scenario, scene.params) == (question.scenario, question.params)
+    assert run.step_number(scene.step) == question.asked_at
+    assert run.outcome(question.asked_at).status == "pending"
+    assert scene.text.strip().endswith("{{ end }}")
+
+
+@each([scene for scene in SCENES if scene.goals])
+def test_every_goal_can_be_reached_but_not_without_doing_anything(scene):
+    for goal in scene.goals:
+        if goal.every_point:
+            points = scene.scenario.crash_points(replace(scene.params, **goal.solution))
+            assert all(goal.is_reached(play(scene, **goal.solution, crash=point.name).end) for point in points)
+        else:
+            assert goal.is_reached(play(scene, **goal.solution).end), goal.id
+            assert not goal.is_reached(play(scene).end), goal.id
+
+
+@pytest.mark.parametrize(
+    "scenario",
+    [scenario for scenario in contents.scenarios() if scenario.crashing_process],
+    ids=lambda scenario: scenario.slug,
+)
+def test_a_program_ends_well_when_nothing_crashes(scenario):
+    run = scenario.play(crash=NO_CRASH)
+    assert run.end.steps(facts.Crashed) == []
+    assert run.outcome().status == "good"

@@ -1,0 +1,140 @@
+"""Scenes on a chapter's page: their listings, crash points and goals."""
+
+import textwrap
+
+import pytest
+from bs4 import BeautifulSoup
+
+from lessons.catalog import contents
+
+BREAK_IT = "/redelivery?scene=break-this-worker"
+MAX_LINE_LENGTH = 56  # See static/css/chapter.css.
+CHAPTERS = [chapter for chapter in contents.chapters_with_stage() if "## Takeaway" in chapter.text]
+CRASH_SCENES = [scene for chapter in CHAPTERS for scene in chapter.scenes if scene.offers_crashes]
+
+
+def current_scene(client, url):
+    response = client.get(url)
+    assert response.status_code == 200, url
+    return BeautifulSoup(response.text, "html.parser").select_one(".scene.current")
+
+
+def part(element, test_id):
+    return element.select_one(f"[data-testid={test_id}]")
+
+
+def marks(scene):
+    return [" ".join(mark.text.split()) for mark in scene.select(".gap .mark")]
+
+
+@pytest.mark.parametrize("scene", CRASH_SCENES, ids=lambda scene: f"{scene.scenario.chapter_slug}#{scene.id}")
+def test_every_crash_point_on_offer_crashes_there_and_the_run_without_a_crash_ends_well(client, scene):
+    page = BeautifulSoup(client.get(f"/{scene.scenario.chapter_slug}").text, "html.parser")
+    shown = page.select_one(f".scene[data-scene={scene.id}]")
+    links = shown.select("a.gap")
+    assert len(links) > 1
+
+    def play(url):
+        path, _, query = url.partition("#")[0].partition("?")
+        settings = [field for field in query.split("&") if not field.startswith(("step=", "play="))]
+        run = client.get(f"{path}/run.json?{'&'.join(settings)}").json
+        crashes = [step["fact"]["point"] for step in run["steps"] if step["kind"] == "crash"]
+        return crashes, run["outcome"]["status"]
+
+    assert play(shown["data-opens"]) == ([], "good")
+    for link in links:
+        crashes, status = play(link["href"])
+        assert crashes == [link["data-testid"].removeprefix("crash-")]
+        assert status != "pending"
+
+
+@pytest.mark.parametrize("chapter", CHAPTERS, ids=lambda chapter: chapter.slug)
+def test_the_main_path_shows_code_that_fits_beside_the_stage(client, chapter):
+    page = BeautifulSoup(client.get(f"/{chapter.slug}").text, "html.parser")
+    listings = page.select(".main-path .prose .source[data-file]")
+    assert listings
+    for listing in listings:
+        code = textwrap.dedent("\n".join(line.text.rstrip() for line in listing.select(".line")))
+        assert [line for line in code.splitlines() if len(line) > MAX_LINE_LENGTH] == []
+
+
+def test_crash_points_sit_between_the_lines_and_the_running_line_is_marked(client):
+    listing = part(current_scene(client, f"{BREAK_IT}&crash=none&step=first-receipt"), "crash-listing")
+    assert [row.get("data-testid") or row.text.strip() for row in listing.select(".line, .gap")] == [
+        "def work_once(queue, mailer):",
+        "crash-before-claim",
+        "if job := queue.claim():",
+        "crash-before-send-receipt",
+        "mailer.send_receipt(job.payload)",
+        "crash-before-ack",
+        "queue.ack(job.token)",
+        "crash-after-ack",
+        "return job",
+    ]
+    assert listing.select_one(".current").text.strip() == "mailer.send_receipt(job.payload)"
+
+
+def test_a_result_appears_when_its_run_ends_and_stays_while_other_points_are_tried(client):
+    playing = current_scene(client, f"{BREAK_IT}&crash=before-email&step=crash")
+    assert marks(playing) == ["Crash here", "Crashes here", "Crash here", "Crash here"]
+    assert not part(playing, "goal-feedback").text.strip()
+
+    ended = current_scene(client, f"{BREAK_IT}&crash=before-email&step=last")
+    assert part(ended, "goal-feedback").text.split()[:2] == ["Not", "yet."]
+
+    following = current_scene(client, part(ended, "crash-after-ack")["href"])
+    assert marks(following) == ["Crash here", "Crashed here: 1 receipt", "Crash here", "Crashes here"]
+
+
+@pytest.mark.parametrize(
+    ("place", "is_reached"),
+    [
+        (f"{BREAK_IT}&step=last", True),
+        (f"{BREAK_IT}&crash=after-ack&tried=before-ack", True),
+        (f"{BREAK_IT}&step=crash", False),
+        (f"{BREAK_IT}&crash=after-ack&step=last", False),
+        ("/redelivery?scene=redelivery&step=last", False),
+        ("/redelivery?step=last", False),
+    ],
+)
+def test_the_server_judges_a_goal_from_the_run_and_remembers_it(client, place, is_reached):
+    client.post("/progress/place/redelivery", data={"place": place})
+    goal = part(current_scene(client, f"{BREAK_IT}&crash=none"), "goal")
+    assert ("reached" in goal["class"]) == is_reached
+    assert ("Make Ada get two receipts" in client.get("/progress").text) == is_reached
+
+
+@pytest.mark.parametrize(
+    ("url", "scene"),
+    [
+        ("/redelivery", "what-the-queue-can-see"),
+        ("/redelivery?step=second-receipt", "redelivery"),
+        ("/redelivery?crash=after-ack", "break-this-worker"),
+        ("/redelivery/short-lease?heartbeat=10s", "keep-the-lease-alive"),
+        ("/redelivery/short-lease?step=2&scene=the-late-ack", "the-late-ack"),
+        ("/redelivery/deploy?scene=slow-jobs", "deploys"),
+    ],
+)
+def test_the_one_live_stage_is_in_the_scene_that_the_url_belongs_to(client, url, scene):
+    page = BeautifulSoup(client.get(url).text, "html.parser")
+    assert [stage.find_parent(class_="scene")["data-scene"] for stage in page.select("#stage")] == [scene]
+
+
+@pytest.mark.parametrize("field", ["crash", "tried"])
+def test_an_unknown_crash_point_is_rejected_with_the_valid_ones(client, field):
+    response = client.get(f"/redelivery?{field}=before-lunch", headers={"Accept": "text/plain"})
+    assert response.status_code == 400
+    assert "before-claim, before-send-receipt, before-ack, after-ack" in response.text
+
+
+def test_play_skips_bookkeeping_but_not_named_steps_and_the_log_keeps_every_step(client):
+    events = client.get("/redelivery/stream?pace=0&step=crash").text
+    assert "polls and gets nothing" in "".join(line for line in events.splitlines() if 'id="caption"' in line)
+    assert not any("clock advances" in line for line in events.splitlines() if 'id="caption"' in line)
+    assert events.partition('hx-target="#stage"')[0].count("The clock advances") == 2
+
+
+def test_the_diagram_text_includes_arrows_and_zones(client):
+    text = part(current_scene(client, "/redelivery?step=crash"), "diagram-text").text
+    assert "What the queue knows: Queue" in text
+    assert "no ack to Queue (broken)" in text

@@ -1,0 +1,107 @@
+"""The parts of a scene that respond to the learner: the "Crash here" listing, and the verdict on the goals.
+
+Both depend only on the URL, which holds the crash points that have been tried.
+"""
+
+from collections import Counter
+from dataclasses import replace
+from functools import lru_cache
+from typing import Any, NamedTuple
+
+from lessons.authoring.goals import Goal
+from lessons.authoring.outcome import Outcome
+from lessons.authoring.scenario import Run, Scenario
+from lessons.catalog import excerpts
+from lessons.catalog.excerpts import Excerpt
+from lessons.simulation import facts
+from lessons.simulation.faults import Point
+from lessons.simulation.recording import find_source_line
+from webapp.stage import highlight
+from webapp.stage.view_state import ViewState
+
+
+class Gap(NamedTuple):
+    """A crash point in a listing. `outcome` is None until the learner has tried it."""
+
+    point: Point
+    after_line: int
+    needs_note: bool
+    """Whether its position alone doesn't say which call comes next."""
+    url: str
+    is_current: bool
+    outcome: Outcome | None
+
+
+class CrashListing(NamedTuple):
+    excerpt: Excerpt
+    lines: tuple[highlight.Line, ...]
+    gaps: list[Gap]
+
+
+class GoalReport(NamedTuple):
+    """What to tell the learner. `just_reached` holds the goals that the run on the stage completes."""
+
+    reached: list[Goal]
+    just_reached: list[Goal]
+    outcome: Outcome | None
+    """The outcome of the learner's attempt, or None if there is no finished attempt on the stage."""
+    untried: int
+    """How many crash points are left, if a goal asks for all of them."""
+
+
+def crash_listing(view: ViewState) -> CrashListing:
+    """Return the function that the crashing process runs, with a gap for each crash point."""
+    points = view.scenario.crash_points(view.run.params)
+    place = find_source_line(points[0].file, points[0].line)
+    if place is None:
+        raise LookupError(f"{view.scenario.crashing_process} must run a function from programs.py or the reference")
+    excerpt = excerpts.find_function_at(place.file, place.line)
+    positions = [_line_above(place.file, point) for point in points]
+    shared = Counter(positions)
+    gaps = []
+    for point, position in zip(points, positions, strict=True):
+        run = _run_with_crash(view, point.name)
+        needs_note = shared[position] > 1 or point.call.name == "commit"
+        url = view.crash_url(point.name, step=run.end.steps(facts.Crashed)[0].number - 1)
+        outcome = run.outcome() if point.name in view.finished_crashes else None
+        gaps.append(Gap(point, position, needs_note, url, point.name == view.run.params.crash, outcome))
+    return CrashListing(excerpt, highlight.lines(excerpt), gaps)
+
+
+def goal_report(view: ViewState) -> GoalReport:
+    """Judge the scene's goals by the run on the stage, once it has ended, and by the crash points already tried."""
+    if not view.scene or not view.scene.goals:
+        return GoalReport([], [], None, 0)
+    goals, run, has_ended = view.scene.goals, view.run, view.step == view.last
+    tried = [_run_with_crash(view, name).end for name in view.finished_crashes]
+    untried = len(view.scenario.crash_points(run.params)) - len(tried)
+    attempts = [*tried, run.end] if has_ended else tried
+
+    def is_reached(goal: Goal) -> bool:
+        if goal.every_point:
+            return not untried and all(map(goal.is_reached, tried))
+        return any(map(goal.is_reached, attempts))
+
+    reached = [goal for goal in goals if is_reached(goal)]
+    just_reached = [goal for goal in reached if has_ended and goal.is_reached(run.end)]
+    if view.scenario.interactive:  # Its run keeps growing, so only the latest action's goals are news.
+        just_reached = [goal for goal in just_reached if not goal.is_reached(run.at(max(run.last - 1, 1)))]
+    is_attempt = has_ended and not view.scenario.interactive and run.params != view.scene.params
+    needs_all = any(goal.every_point for goal in goals)
+    return GoalReport(reached, just_reached, view.outcome if is_attempt else None, untried if needs_all else 0)
+
+
+def _line_above(file: str, point: Point) -> int:
+    """Return the number of the line that a crash point is drawn below."""
+    statement = excerpts.find_statement_at(file, point.line)
+    leaves_block = point.call.name == "commit" and len(statement) > 1  # `with transaction(db)` commits at its end
+    return statement[-1] if point.is_end or leaves_block else statement[0] - 1
+
+
+def _run_with_crash(view: ViewState, point: str) -> Run:
+    return _cached_run(view.scenario, replace(view.run.params, crash=point))
+
+
+@lru_cache(256)
+def _cached_run(scenario: Scenario, params: Any) -> Run:
+    return Run(scenario, params, scenario.record(params))
