@@ -19,6 +19,7 @@ nav:
   - Using Queue Lab:
       - Learner's guide: learning.md
       - Teaching a class: teaching.md
+      - Build it: build-it.md
       - Playground: playground.md
       - Real queues: real-queues.md
       - Deployment: deployment.md

@@ -67,6 +67,7 @@ def build_parser() -> argparse.ArgumentParser:
     _add_serve_command(commands)
     _add_list_command(commands)
     _add_run_command(commands)
+    _add_check_command(commands)
     _add_prune_command(commands)
     _add_copy_command(commands)
     _add_real_command(commands)
@@ -282,6 +283,61 @@ def _parse_assignments(assignments: list[str]) -> dict[str, str]:
             raise CommandError(f"{name} must be given only once")
         values[name] = value
     return values
+
+
+# queue-lab check
+
+CHECK_EXIT_STATUS = {"passed": 0, "failed": 1, "error": 3}
+
+
+def _add_check_command(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "check",
+        help='check a file from the "Build it" page against every schedule of faults',
+        description='Check a file from the "Build it" page against every schedule of faults. This executes the file.',
+        epilog="The exit status is 0 for a pass, 1 for a broken promise, 2 for invalid arguments and 3 for an error in "
+        "the file.",
+    )
+    parser.set_defaults(handler=_check)
+    parser.add_argument("file", metavar="FILE", help="a Python file that defines checkout, relay and worker")
+    parser.add_argument(
+        "--round", metavar="N", type=_count, help="check only this round (default: each in turn, until one fails)"
+    )
+    parser.add_argument("--json", action="store_true", help="print the result as JSON")
+
+
+def _check(args: argparse.Namespace) -> int:
+    import json
+    import tokenize
+
+    from lessons.build_it.report import check
+    from lessons.build_it.rounds import ROUNDS
+    from webapp.stage.export import report_data, report_lines
+
+    rounds = [round for round in ROUNDS if args.round in (None, round.number)]
+    if not rounds:
+        raise CommandError(f"--round must be from 1 to {len(ROUNDS)}, not {args.round}")
+    try:
+        with tokenize.open(args.file) as file:  # Decodes the file as Python would.
+            source = file.read()
+    except OSError as error:
+        raise CommandError(f"cannot read {args.file}: {error.strerror}") from None
+    except (SyntaxError, UnicodeError):
+        raise CommandError(f"cannot read {args.file}: it isn't UTF-8 text") from None
+
+    reports = []
+    for round in rounds:
+        reports.append(report := check(source, round))
+        if not args.json:
+            sys.stdout.writelines(report_lines(report, is_last=report.status != "passed" or round is rounds[-1]))
+            sys.stdout.flush()
+        if report.status != "passed":
+            break
+    if args.json:
+        passed = [report.round for report in reports if report.status == "passed"]
+        result = {"status": report.status, "passed_rounds": passed, "rounds": list(map(report_data, reports))}
+        print(json.dumps(result, indent=2))
+    return CHECK_EXIT_STATUS[report.status]
 
 
 # queue-lab prune

@@ -213,7 +213,7 @@ class _Wrapper:
         value = getattr(self._target, attribute)
         if attribute.startswith("_") or not callable(value):
             return value
-        call = _method_call(attribute, self._name)
+        call = method_call(attribute, self._name)
         return lambda *args, **kwargs: self._injector.call(call, partial(value, *args, **kwargs))
 
 
@@ -236,7 +236,7 @@ class _Connection:
         return self.cursor().executemany(sql, parameters)
 
     def executescript(self, script: str, /) -> object:
-        return self._injector.call(_sql_call(script), partial(self._db.executescript, script), self._db)
+        return self._injector.call(sql_call(script), partial(self._db.executescript, script), self._db)
 
     def commit(self) -> None:
         if self._db.in_transaction:
@@ -270,7 +270,7 @@ class _Cursor:
         return next(self._cursor)
 
     def execute(self, sql: str, parameters: Any = (), /) -> "_Cursor":
-        call, execute = _sql_call(sql), partial(self._cursor.execute, sql, parameters)
+        call, execute = sql_call(sql), partial(self._cursor.execute, sql, parameters)
         if call.name == "rollback":  # Not a fault point: a crash here would roll back too.
             execute()
         else:
@@ -284,14 +284,16 @@ class _Cursor:
 
 
 @lru_cache(256)
-def _method_call(method: str, target: str) -> Call:
+def method_call(method: str, target: str) -> Call:
+    """Describe a call of a method on the named object."""
     verb, _, noun = method.partition("_")
     action = f"{verb} the {noun.replace('_', ' ')}" if noun else f"call {target}"
     return Call(method.replace("_", "-"), METHOD_ACTIONS.get(method, action), target)
 
 
 @lru_cache(256)
-def _sql_call(sql: str) -> Call:
+def sql_call(sql: str) -> Call:
+    """Describe an SQL statement by its verb and table."""
     keyword = next(iter(re.findall(r"\w+", sql.lower())), "sql")
     verb = {"end": "commit", "replace": "insert"}.get(keyword, keyword)
     table = match[1] if (match := SQL_TABLE.search(sql)) else ""

@@ -241,6 +241,13 @@ class Recorder:
         self._checkpoints.offer(number, self.state)
         return number
 
+    def replace_latest(self, fact: Fact) -> int:
+        """Record a fact in place of the latest step, which must not have changed the state. Returns its number."""
+        self.steps.pop()
+        if self._checkpoints:
+            self._checkpoints.drop_after(len(self.steps))
+        return self.record(fact)
+
     def add_claim(self, job: Job, token: str, step: int) -> None:
         """Remember that the current actor claimed a job in this step."""
         claims = self._claims.setdefault(self.actor, {})

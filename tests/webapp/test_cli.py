@@ -1,3 +1,4 @@
+import json
 import os
 import re
 import socket
@@ -10,7 +11,7 @@ from urllib.request import urlopen
 
 import pytest
 
-from lessons.catalog import contents
+from lessons.catalog import contents, excerpts
 from webapp import cli
 from webapp.stage.export import text_lines
 
@@ -139,3 +140,32 @@ def test_file_that_is_not_a_database_is_reported_at_startup(tmp_path):
         process.terminate()
 
         assert "not a database" in process.stderr.read()
+
+
+def version_path(name):
+    return str(excerpts.LESSONS / f"build_it/versions/{name}.py")
+
+
+def test_check_stops_at_the_first_round_that_fails_and_prints_its_steps(capsys):
+    assert cli.main(["check", version_path("idempotent")]) == 1
+
+    output = capsys.readouterr().out
+    assert re.findall(r"Round (\d \w+)", output) == ["1 passed", "2 failed"]
+    assert "Checkout crashes before it can enqueue the job." in output
+
+
+def test_check_prints_json(capsys):
+    assert cli.main(["check", version_path("with_outbox"), "--json"]) == 1
+
+    result = json.loads(capsys.readouterr().out)
+    assert (result["status"], result["passed_rounds"]) == ("failed", [1, 2])
+    assert result["rounds"][-1]["steps"][-1]["caption"] == result["rounds"][-1]["story"]
+
+
+def test_check_tells_a_pass_from_bad_arguments_and_from_an_error_in_the_file(tmp_path):
+    (tmp_path / "typo.py").write_text("def checkout(:")
+
+    assert cli.main(["check", version_path("idempotent"), "--round", "1"]) == 0
+    assert cli.main(["check", version_path("idempotent"), "--round", "5"]) == 2
+    assert cli.main(["check", str(tmp_path / "missing.py")]) == 2
+    assert cli.main(["check", str(tmp_path / "typo.py")]) == 3

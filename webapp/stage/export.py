@@ -1,14 +1,17 @@
-"""A run as plain text and as JSON-ready data."""
+"""A run, or the check of a learner's checkout, as plain text and as JSON-ready data."""
 
 import dataclasses
 from collections.abc import Iterator
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from lessons.authoring import params
 from lessons.authoring.scenario import Run
 from lessons.simulation.durations import format_duration
 from lessons.simulation.recording import Step
 from lessons.simulation.state import Changes, State
+
+if TYPE_CHECKING:
+    from lessons.build_it.report import Report
 
 
 def text_lines(run: Run, with_steps: bool = False) -> Iterator[str]:
@@ -81,3 +84,30 @@ def state_data(state: State) -> dict[str, Any]:
             for at_ms, effect in state.effects
         ],
     }
+
+
+def report_lines(report: "Report", is_last: bool) -> Iterator[str]:
+    """Yield the result of checking one round. Only the last round that was checked gets more than a line."""
+    yield f"Round {report.round} {'passed' if report.status == 'passed' else 'failed'}. {report.headline}\n"
+    if not is_last:
+        return
+    yield f"\n{report.story}\n"
+    if report.promise:
+        yield f"Broken promise: {report.promise}\n"
+    yield from (f"Note: {note}\n" for note in report.notes)
+    if report.run and report.status != "passed":
+        yield "\n"
+        yield from text_lines(report.run, with_steps=True)
+    if report.hint:
+        yield f"\nHint: {report.hint.text}\n"
+
+
+def report_data(report: "Report") -> dict[str, Any]:
+    """Return the result of checking one round, with the steps of the failing run."""
+    run, steps = report.run, []
+    if run and report.status != "passed":
+        steps = [
+            {"step": step.number, "at_ms": step.at_ms, "caption": run.caption(step.number), "output": step.output}
+            for step in run.recording.steps
+        ]
+    return report.to_json() | {"steps": steps}

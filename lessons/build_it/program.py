@@ -1,0 +1,180 @@
+"""Load a learner's file. This is not a security boundary: the file can do anything that Python can."""
+
+import ast
+import builtins
+import datetime
+import inspect
+import random
+import sys
+import time
+import uuid
+from collections.abc import Callable
+from difflib import get_close_matches
+from traceback import walk_tb
+from types import FrameType, ModuleType
+from typing import Any, Protocol
+
+from lessons.build_it import shop
+
+FILENAME = "<checkout.py>"
+MODULE = "learner_checkout"
+LOOP_GUARD, HANDLER_GUARD = "__loop_guard__", "__handler_guard__"
+PARAMETERS = {"checkout": ("db", "queue", "order"), "relay": ("db", "queue"), "worker": ("db", "queue", "mailer")}
+HELPERS = {name: getattr(shop, name) for name in shop.__all__}
+
+
+class CodeError(BaseException):
+    """An ordinary mistake, such as a typo. It isn't an Exception, so that the learner's handlers don't catch it."""
+
+    def __init__(self, message: str, line: int | None = None) -> None:
+        super().__init__(message)
+        self.message, self.line = message, line
+
+
+class Host(Protocol):
+    """What a loaded file needs from the run that it is part of."""
+
+    def guard_loop(self) -> bool: ...
+    def guard_handler(self) -> None: ...
+    def read_clock_s(self) -> float: ...
+
+
+class Program:
+    """A compiled file. Raises CodeError if it has a syntax error."""
+
+    def __init__(self, source: str) -> None:
+        try:
+            self._tree = ast.parse(source, FILENAME)
+            self._code = compile(_add_guards(ast.parse(source)), FILENAME, "exec", dont_inherit=True)
+        except SyntaxError as error:
+            raise CodeError(f"{type(error).__name__}: {error.msg}", error.lineno) from None
+        except (ValueError, RecursionError, MemoryError) as error:
+            raise CodeError(f"Python can't read this file: {error}") from None
+
+    def load(self, host: Host) -> ModuleType:
+        """Run the file's top level with fresh globals, as a new process would. Raises CodeError if that fails."""
+
+        def import_module(name: str, *args: Any, **kwargs: Any) -> ModuleType:
+            return _simulated_module(name, host) or __import__(name, *args, **kwargs)
+
+        module = sys.modules[MODULE] = ModuleType(MODULE)  # dataclasses looks it up
+        hooks = {"__import__": import_module, LOOP_GUARD: host.guard_loop, HANDLER_GUARD: host.guard_handler}
+        vars(module).update(HELPERS, __builtins__=vars(builtins) | hooks)
+        try:
+            exec(self._code, vars(module))
+        except (Exception, SystemExit) as error:
+            raise describe_error(error) from None
+        return module
+
+    def validate(self, module: ModuleType) -> None:
+        """Raise CodeError unless a loaded file has the three functions, with the right parameters."""
+        lines = {getattr(node, "name", None): node.lineno for node in self._tree.body}
+        for name, parameters in PARAMETERS.items():
+            function, expected = getattr(module, name, None), f"{name}({', '.join(parameters)})"
+            if not callable(function):
+                raise CodeError(f"The file needs a function {expected}, even if its body is only `pass`.")
+            if inspect.iscoroutinefunction(function) or inspect.isgeneratorfunction(function):
+                raise CodeError(f"{name} must be a plain function, without `async` or `yield`.", lines.get(name))
+            try:
+                inspect.signature(function, follow_wrapped=False).bind(*parameters)
+            except TypeError:
+                raise CodeError(f"{name} is called as {expected}.", lines.get(name)) from None
+        if not isinstance(getattr(module, "SCHEMA", ""), str):
+            raise CodeError("SCHEMA must be a string of SQL statements.", self.schema_line)
+
+    @property
+    def schema_line(self) -> int | None:
+        """The line on which the file first mentions SCHEMA."""
+        names = (node for node in ast.walk(self._tree) if isinstance(node, ast.Name) and node.id == "SCHEMA")
+        return min((name.lineno for name in names), default=None)
+
+    def statement_at(self, line: int) -> tuple[int, int]:
+        """Return the first and last line of the simple statement that a line is part of."""
+        for node in ast.walk(self._tree):
+            is_simple = isinstance(node, ast.stmt) and not hasattr(node, "body") and not isinstance(node, ast.Match)
+            if isinstance(node, ast.stmt) and is_simple and node.lineno <= line <= (node.end_lineno or 0):
+                return node.lineno, node.end_lineno or line
+        return line, line
+
+    def end_of_with_block(self, line: int) -> int | None:
+        """Return the last line of the `with` block that starts on a line, if one does."""
+        blocks = (node for node in ast.walk(self._tree) if isinstance(node, ast.With) and node.lineno == line)
+        return next((block.end_lineno for block in blocks), None)
+
+
+def current_line() -> int | None:
+    """Return the innermost line of the learner's file that is running."""
+    frame: FrameType | None = sys._getframe(1)
+    while frame and frame.f_code.co_filename != FILENAME:
+        frame = frame.f_back
+    return frame.f_lineno if frame else None
+
+
+def describe_error(error: BaseException) -> CodeError:
+    """Return an exception's message, with a suggestion for a misspelled name, and its line in the learner's file."""
+    frames = [(frame, line) for frame, line in walk_tb(error.__traceback__) if frame.f_code.co_filename == FILENAME]
+    message = f"{type(error).__name__}: {error}".removesuffix(": ")
+    names: list[str] = []
+    if isinstance(error, NameError) and frames:
+        names = [*frames[-1][0].f_locals, *frames[-1][0].f_globals, *vars(builtins)]
+    elif isinstance(error, AttributeError):
+        names = [name for name in dir(error.obj) if not name.startswith("_")]
+    if name := getattr(error, "name", None):
+        if isinstance(error, NameError) and name in sys.stdlib_module_names and name not in PARAMETERS["worker"]:
+            message += f". Did you forget to import {name}?"
+        elif matches := get_close_matches(name, set(names) - {name}, n=1):
+            message += f". Did you mean {matches[0]}?"
+    return CodeError(message, frames[-1][1] if frames else None)
+
+
+def _add_guards(tree: ast.Module) -> ast.Module:
+    """Call a guard on each iteration of every loop, and at the start of every handler that swallows any exception.
+
+    A loop's guard comes before any `try` in its body, so not even a bare `except` can keep the loop going.
+    """
+
+    def guard(name: str, at: ast.AST) -> ast.expr:
+        return ast.copy_location(ast.Call(ast.copy_location(ast.Name(name, ast.Load()), at), [], []), at)
+
+    for node in list(ast.walk(tree)):
+        if isinstance(node, ast.While | ast.For):
+            node.body.insert(0, ast.copy_location(ast.Expr(guard(LOOP_GUARD, node)), node))
+        elif isinstance(node, ast.comprehension):
+            node.ifs.insert(0, guard(LOOP_GUARD, node.iter))
+        elif isinstance(node, ast.ExceptHandler) and _swallows_everything(node):
+            node.body.insert(0, ast.copy_location(ast.Expr(guard(HANDLER_GUARD, node)), node))
+    return tree
+
+
+def _swallows_everything(handler: ast.ExceptHandler) -> bool:
+    is_broad = handler.type is None or ast.unparse(handler.type) in ("Exception", "BaseException")
+    return is_broad and not isinstance(handler.body[-1], ast.Raise)
+
+
+def _simulated_module(name: str, host: Host) -> ModuleType | None:
+    """Return a copy of a standard module that uses the run's clock and random numbers, if it needs one."""
+    replacements: dict[str, Callable[..., object]]
+    if name == "time":
+        replacements = dict.fromkeys(("time", "monotonic"), host.read_clock_s)
+        replacements |= dict.fromkeys(("time_ns", "monotonic_ns"), lambda: int(host.read_clock_s()) * 10**9)
+        return _copy_module(time, **replacements, sleep=lambda seconds: None)
+    if name == "uuid":
+        return _copy_module(uuid, uuid4=lambda: uuid.UUID(int=random.getrandbits(128), version=4))
+    if name == "datetime":
+
+        def now(tz: datetime.tzinfo | None = None) -> datetime.datetime:
+            return datetime.datetime.fromtimestamp(host.read_clock_s(), datetime.UTC).astimezone(tz or datetime.UTC)
+
+        replacements = {
+            "now": lambda tz=None: now(tz) if tz else now().replace(tzinfo=None),
+            "utcnow": lambda: now().replace(tzinfo=None),
+        }
+        methods = {method: staticmethod(function) for method, function in replacements.items()}
+        return _copy_module(datetime, datetime=type("datetime", (datetime.datetime,), methods))
+    return None
+
+
+def _copy_module(original: ModuleType, **replacements: object) -> ModuleType:
+    module = ModuleType(original.__name__)
+    vars(module).update(vars(original), **replacements)
+    return module

@@ -1,0 +1,86 @@
+"""The `queue` and the `mailer` that a learner's functions get."""
+
+import json
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from typing import Any, Protocol
+
+from lessons.reference.job_queue import JobQueue
+from lessons.simulation.faults import method_call
+
+QUEUE, MAILER = "the queue", "the mailer"
+ENQUEUE, SEND_RECEIPT = method_call("enqueue", QUEUE), method_call("send_receipt", MAILER)
+
+
+class Host(Protocol):
+    """What the services need from the run that they are part of."""
+
+    def call(self, call: Any, function: Callable[[], Any]) -> Any: ...
+    def note_activity(self) -> None: ...
+    def send_receipt(self, order_id: object, email: str, key: str | None) -> None: ...
+
+
+@dataclass(frozen=True)
+class Job:
+    """A worker's copy of a job. `attempts` counts its deliveries, including this one."""
+
+    id: str
+    type: str
+    payload: Any
+    attempts: int
+    token: str
+
+
+class Queue:
+    """A client of the basic queue. As over a network, payloads travel as JSON and jobs are copies."""
+
+    def __init__(self, host: Host, queue: JobQueue) -> None:
+        self._host, self._queue = host, queue
+
+    def enqueue(self, type: str, payload: Any, id: object = None) -> str:
+        """Add a job and return its ID. Does nothing if a job with that ID is still in the queue."""
+        payload = json.loads(json.dumps(payload))
+        return self._call("enqueue", type, payload, None if id is None else str(id))
+
+    def claim(self) -> Job | None:
+        """Lease the oldest job that is ready. Returns None if there isn't one."""
+        job = self._call("claim")
+        return job and Job(job.id, job.type, json.loads(json.dumps(job.payload)), job.attempts, job.token)
+
+    def ack(self, token: str) -> str:
+        """Remove a finished job."""
+        return self._call("ack", _require_token(token))
+
+    def fail(self, token: str, error: object = "failed", permanent: bool = False) -> str:
+        """Schedule a retry, or move the job to the dead-letter queue."""
+        return self._call("fail", _require_token(token), str(error), permanent)
+
+    def _call(self, method: str, *args: Any) -> Any:
+        def call_queue() -> Any:
+            pending = self._queue.pending
+            result = getattr(self._queue, method)(*args)
+            if self._queue.pending != pending or (method in ("claim", "fail") and result):
+                self._host.note_activity()
+            return result
+
+        return self._host.call(method_call(method, QUEUE), call_queue)
+
+
+class Mailer:
+    def __init__(self, host: Host) -> None:
+        self._host = host
+
+    def send_receipt(self, order: Mapping[str, Any], idempotency_key: object = None) -> None:
+        """Email the order's receipt, unless an earlier call had the same key."""
+        try:
+            order_id, email = order["order_id"], str(order["email"])
+        except (TypeError, LookupError):
+            raise TypeError(f'send_receipt needs an order with an "order_id" and an "email", not {order!r}') from None
+        key = None if idempotency_key is None else str(idempotency_key)
+        self._host.call(SEND_RECEIPT, lambda: self._host.send_receipt(order_id, email, key))
+
+
+def _require_token(token: object) -> str:
+    if not isinstance(token, str):
+        raise TypeError(f"expected job.token, which is a string, but got {type(token).__name__}")
+    return token

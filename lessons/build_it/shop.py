@@ -1,0 +1,95 @@
+"""The shop's tables, and the helpers that your code can call without importing them."""
+
+import json
+import sqlite3
+from typing import Any
+
+from lessons.reference.database import transaction
+
+__all__ = [
+    "add_points",
+    "add_to_outbox",
+    "mark_processed",
+    "mark_sent",
+    "points_for",
+    "save_order",
+    "transaction",
+    "unsent_messages",
+]
+
+Order = dict[str, Any]
+
+SCHEMA = """
+CREATE TABLE orders (
+    order_id    INTEGER PRIMARY KEY,
+    customer_id INTEGER NOT NULL,
+    email       TEXT NOT NULL,
+    total_kobo  INTEGER NOT NULL
+);
+CREATE TABLE loyalty (
+    customer_id INTEGER PRIMARY KEY,
+    points      INTEGER NOT NULL
+);
+CREATE TABLE processed_messages (
+    message_id TEXT PRIMARY KEY NOT NULL
+);
+CREATE TABLE outbox (
+    id      INTEGER PRIMARY KEY AUTOINCREMENT,
+    type    TEXT NOT NULL,
+    payload TEXT NOT NULL,  -- JSON
+    sent    INTEGER NOT NULL DEFAULT 0
+);
+"""
+
+
+def save_order(db: sqlite3.Connection, order: Order) -> None:
+    """Insert the order into orders."""
+    db.execute(
+        "INSERT INTO orders (order_id, customer_id, email, total_kobo) "
+        "VALUES (:order_id, :customer_id, :email, :total_kobo)",
+        order,
+    )
+
+
+def points_for(order: Order) -> int:
+    """Return the points that the order earns."""
+    return order["total_kobo"] // 10_000
+
+
+def add_points(db: sqlite3.Connection, order: Order) -> None:
+    """Add the order's points to its customer's balance."""
+    db.execute(
+        "UPDATE loyalty SET points = points + ? WHERE customer_id = ?",
+        (points_for(order), order["customer_id"]),
+    )
+
+
+def mark_processed(db: sqlite3.Connection, message_id: object) -> bool:
+    """Record an ID. Returns False if it was already recorded."""
+    cursor = db.execute(
+        "INSERT INTO processed_messages (message_id) VALUES (?) "
+        "ON CONFLICT DO NOTHING",
+        (message_id,),
+    )
+    return cursor.rowcount == 1
+
+
+def add_to_outbox(db: sqlite3.Connection, type: str, payload: object) -> None:
+    """Insert an unsent message into outbox."""
+    db.execute(
+        "INSERT INTO outbox (type, payload) VALUES (?, ?)",
+        (type, json.dumps(payload)),
+    )
+
+
+def unsent_messages(db: sqlite3.Connection) -> list[tuple[int, str, Any]]:
+    """Return a list of (id, type, payload), oldest first."""
+    rows = db.execute(
+        "SELECT id, type, payload FROM outbox WHERE NOT sent ORDER BY id"
+    )
+    return [(id, type, json.loads(payload)) for id, type, payload in rows]
+
+
+def mark_sent(db: sqlite3.Connection, id: int) -> None:
+    """Mark an outbox message as sent."""
+    db.execute("UPDATE outbox SET sent = 1 WHERE id = ?", (id,))

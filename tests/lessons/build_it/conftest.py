@@ -1,0 +1,13 @@
+import pytest
+
+
+@pytest.fixture
+def render_every_step():
+    """Return a function that computes each step's caption and diagram, which raises if one can't be shown."""
+
+    def render(run):
+        for number in range(1, run.last + 1):
+            assert run.caption(number)
+            assert run.scenario.diagram(run.at(number)).boxes
+
+    return render

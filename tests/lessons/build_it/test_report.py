@@ -1,0 +1,130 @@
+"""What a check tells the learner: stories, marks, hints and ordinary errors."""
+
+import itertools
+import random
+
+import pytest
+
+from lessons.build_it import hints
+from lessons.build_it.report import Mark, check
+from lessons.build_it.rounds import ROUNDS
+from lessons.catalog import contents
+from lessons.catalog.excerpts import read_source
+from webapp.stage.export import report_lines
+
+NAIVE, SOLUTION = (read_source(f"build_it/versions/{name}.py") for name in ("naive", "with_receipts"))
+ADD_POINTS = "add_points(db, job.payload)"  # line 13 of NAIVE
+SEND = "mailer.send_receipt(order, idempotency_key=key)"  # line 20 of SOLUTION
+
+
+@pytest.mark.parametrize("round", ROUNDS, ids=lambda round: round.slug)
+def test_story_of_each_start(round, snapshot):
+    report = check(read_source(f"build_it/versions/{round.start}.py"), round)
+
+    assert "".join(report_lines(report, is_last=True)) == snapshot
+
+
+def test_crash_before_a_commit_is_marked_at_the_end_of_the_block():
+    source = NAIVE.replace("    queue.enqueue(", "        queue.enqueue(")
+
+    report = check(source, ROUNDS[1])
+
+    assert report.marks == [Mark(4, "after", "Crashed here")]
+    assert report.run.caption(report.run.step_number("fault") + 1) == "Checkout crashes before it can commit."
+
+
+def test_timeout_is_marked_inside_the_helper_that_made_the_call():
+    source = SOLUTION.replace(SEND, "send(mailer, order)") + "def send(mailer, order):\n    mailer.send_receipt(order)"
+
+    report = check(source, ROUNDS[2])
+
+    assert report.marks == [Mark(23, "on", "Timed out here")]
+    assert report.hint == hints.DUPLICATE_RECEIPT
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "line", "message"),
+    [
+        (ADD_POINTS, "add_points(db, job.payload", 13, "SyntaxError"),
+        (ADD_POINTS, "add_pionts(db, job.payload)", 13, "Did you mean add_points?"),
+        (ADD_POINTS, "add_points(db, job.paylod)", 13, "Did you mean payload?"),
+        (ADD_POINTS, "add_points(job.payload)", 13, "missing 1 required positional argument"),
+        (ADD_POINTS, "json.dumps(job.payload)", 13, "Did you forget to import json?"),
+        (ADD_POINTS, "db.execute('UPDATE loyality SET points = 1')", 13, "no such table: loyality"),
+        (ADD_POINTS, "queue.ack(job)", 13, "expected job.token"),
+        (ADD_POINTS, "raise SystemExit('bye')", 13, "SystemExit: bye"),
+        (ADD_POINTS, "worker(db, queue, mailer) or (f := lambda: f())()", 13, "RecursionError"),
+        (ADD_POINTS, "try: add_pionts(db)\n        except Exception: pass", 13, "Did you mean add_points?"),
+        (ADD_POINTS, "try: add_points(db, job)\n        except Exception: pass", 13, "TypeError"),
+        (ADD_POINTS, "while True: pass", 13, "endless loop"),
+        (ADD_POINTS, "while True:\n            try: queue.claim()\n            except: pass", 14, "endless loop"),
+        (ADD_POINTS, "db.execute('DROP TABLE loyalty')", None, "no such table: loyalty"),
+        ("def relay(db, queue)", "def relay(db)", 7, "relay is called as relay(db, queue)"),
+        ("def relay", "async def relay", 7, "must be a plain function"),
+        ("def relay", "def realy", None, "needs a function relay(db, queue)"),
+        ("def checkout", "import nothing_here\ndef checkout", 1, "No module named"),
+        ("def checkout", "while True: pass\ndef checkout", 1, "endless loop"),
+        ("def checkout", "SCHEMA = 'CREATE TABLE orders (id)'\ndef checkout", 1, "already exists"),
+        ("def checkout", "\0def checkout", None, "null bytes"),
+    ],
+)
+def test_ordinary_mistake_is_reported_with_its_line(old, new, line, message, render_every_step):
+    report = check(NAIVE.replace(old, new), ROUNDS[0])
+
+    assert report.status == "error"
+    assert message in report.story
+    assert [mark.line for mark in report.marks] == ([line] if line else [])
+    if report.run:
+        render_every_step(report.run)
+
+
+def test_typo_that_only_a_fault_reaches_is_reported_with_that_fault():
+    source = SOLUTION.replace(SEND, f"try: {SEND}\n        except OSError: return queue.fial(job.token)")
+
+    report = check(source, ROUNDS[2])
+
+    assert (report.status, report.marks[0].line) == ("error", 21)
+    assert "timed out (line 20)" in report.notes[0]
+
+
+def test_swallowed_crash_is_stopped_and_explained():
+    retry = "while True:\n            try: queue.ack(job.token); break\n            except: pass"
+
+    report = check(SOLUTION.replace("queue.ack(job.token)", retry), ROUNDS[0])
+
+    assert report.status == "passed"
+    assert "line 23 caught the simulated crash" in report.notes[0]
+
+
+def test_failure_that_cannot_be_repeated_is_not_shown_as_a_story(monkeypatch):
+    monkeypatch.setattr(itertools, "runs", itertools.count(), raising=False)  # outlives the file's own globals
+    source = "import itertools\n" + NAIVE.replace(ADD_POINTS, f"next(itertools.runs) and {ADD_POINTS}")
+
+    report = check(source, ROUNDS[0])
+
+    assert (report.status, report.run) == ("error", None)
+
+
+def test_output_is_kept_only_from_the_run_that_is_shown(capsys):
+    state = random.getstate()
+
+    report = check(NAIVE.replace(ADD_POINTS, f"print(job.attempts); {ADD_POINTS}"), ROUNDS[0])
+
+    assert report.run.recording.output == ["1", "2"]
+    assert capsys.readouterr() == ("", "")
+    assert random.getstate() == state
+
+
+def test_pass_counts_the_schedules_that_were_run_and_never_says_correct():
+    calls = []
+
+    report = check(SOLUTION, ROUNDS[2], lambda *progress: calls.append(progress))
+
+    assert f"survived {len(calls)} schedules" in report.headline
+    assert "correct" not in (report.headline + report.story).lower()
+
+
+def test_every_hint_names_a_chapter():
+    chapters = {hint.chapter for hint in vars(hints).values() if isinstance(hint, hints.Hint)}
+
+    assert chapters <= {chapter.slug for chapter in contents.chapters()}
