@@ -27,7 +27,7 @@ Progress = Callable[[int, int, int], object]
 
 @dataclass
 class Search:
-    """`counts[n]` is the number of schedules with n faults that were run. `failure` is the last of them, if it failed."""
+    """`counts[n]` is the number of schedules with n faults that were run. The search stops at its first `failure`."""
 
     counts: list[int] = field(default_factory=list)
     failure: Trial | None = None

@@ -66,7 +66,7 @@ class Report:
     hint: Hint | None = None
     notes: list[str] = field(default_factory=list)
     run: Run | None = None
-    """The failing run or, after a pass, a run without faults. Its key step "fault" comes just before the first fault."""
+    """The failing run or, after a pass, a run without faults. Its key step "fault" is just before the first fault."""
 
     def to_json(self) -> dict[str, Any]:
         """Return everything but the run, as JSON-ready data."""
@@ -100,15 +100,6 @@ def check(source: str, round: Round, on_progress: Progress = lambda faults, done
     else:
         report = _report_failure(round, trial)
     return replace(report, schedules=search.counts, run=_make_run(trial, recording, round) if recording else None)
-
-
-def sample_run(source: str, round: Round) -> Run:
-    """Return a run of one order without faults. Like `check`, this executes the file."""
-    random_state = random.getstate()
-    trial, recording = replay(Program(source), Schedule(1), round)
-    random.setstate(random_state)
-    assert recording
-    return _make_run(trial, recording, round)
 
 
 def _verdict(trial: Trial, round: Round) -> object:

@@ -114,7 +114,11 @@ WRONG = {
         1,
         "points",
         "SCHEMA = 'CREATE TABLE events (id INTEGER PRIMARY KEY, body)'\n"
-        + checkout("with db: save_order(db, order); db.execute('INSERT INTO events (body) VALUES (?)', [json.dumps(order)])")
+        + checkout("""
+            with db:
+                save_order(db, order)
+                db.execute('INSERT INTO events (body) VALUES (?)', [json.dumps(order)])
+        """)
         + relay("""
             for id, body in db.execute("SELECT * FROM events"):
                 queue.enqueue("paid", json.loads(body), id)
@@ -123,9 +127,16 @@ WRONG = {
         + worker(f"credit(db, order, job.id); {FINISH}"),
     ),
     "enqueue before the transaction": (2, "unsaved", checkout("queue.enqueue('paid', order); save_order(db, order)")),
-    "enqueue inside the transaction": (2, "unsaved", checkout("with db: save_order(db, order); queue.enqueue('paid', order)")),
+    "enqueue inside the transaction": (2, "unsaved", checkout("""
+        with db:
+            save_order(db, order)
+            queue.enqueue('paid', order)
+    """)),
     "enqueue after the transaction": (2, "points", checkout("save_order(db, order); queue.enqueue('paid', order)")),
-    "outbox row outside the transaction": (2, "points", checkout("save_order(db, order); add_to_outbox(db, 'paid', order)")),
+    "outbox row outside the transaction": (2, "points", checkout("""
+        save_order(db, order)
+        add_to_outbox(db, 'paid', order)
+    """)),
     "relay marks first": (2, "points", relay("""
         for id, type, order in unsent_messages(db):
             mark_sent(db, id)
@@ -141,7 +152,11 @@ WRONG = {
             queue.enqueue(type, order, id=uuid.uuid4().hex)
             mark_sent(db, id)
     """) + worker(f"credit(db, order, job.id); {FINISH}")),
-    "points in checkout, with no receipt": (3, "receipt", checkout("with db: save_order(db, order); add_points(db, order)")),
+    "points in checkout, with no receipt": (3, "receipt", checkout("""
+        with db:
+            save_order(db, order)
+            add_points(db, order)
+    """)),
     "relay swallows errors": (3, "points", relay("""
         for id, type, order in unsent_messages(db):
             try:
@@ -163,8 +178,16 @@ WRONG = {
         mailer.send_receipt(order, f"{order['order_id']}-{job.attempts}")
         queue.ack(job.token)
     """)),
-    "job ID as the key": (3, "receipt", worker("credit(db, order); mailer.send_receipt(order, job.id); queue.ack(job.token)")),
-    "address as the key": (3, "receipt", worker("credit(db, order); mailer.send_receipt(order, order['email']); queue.ack(job.token)")),
+    "job ID as the key": (3, "receipt", worker("""
+        credit(db, order)
+        mailer.send_receipt(order, job.id)
+        queue.ack(job.token)
+    """)),
+    "address as the key": (3, "receipt", worker("""
+        credit(db, order)
+        mailer.send_receipt(order, order['email'])
+        queue.ack(job.token)
+    """)),
     "email only on the first delivery": (3, "receipt", worker("""
         if not is_processed(db, order):
             credit(db, order)
@@ -331,7 +354,11 @@ CORRECT = {
             queue.enqueue(type, json.loads(payload))
             mark_sent(db, id)
     """),
-    "relay writes a heartbeat": "from datetime import datetime\nSCHEMA = 'CREATE TABLE beats (at)'\npublish = relay\n" + relay("""
+    "relay writes a heartbeat": dedent("""
+        from datetime import datetime
+        SCHEMA = "CREATE TABLE beats (at)"
+        publish = relay
+    """) + relay("""
         db.execute("INSERT INTO beats VALUES (?)", [datetime.now().isoformat()])
         publish(db, queue)
     """),
