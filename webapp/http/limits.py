@@ -3,22 +3,25 @@
 import time
 from collections import Counter
 from collections.abc import Hashable
+from concurrent.futures import Future
 
 from flask import Flask, current_app, g, request
-from werkzeug.exceptions import RequestEntityTooLarge, TooManyRequests
+from werkzeug.exceptions import RequestEntityTooLarge, RequestTimeout, TooManyRequests
 
+from webapp.http.connection import has_client_left
 from webapp.http.rate_limit import client_network
-from webapp.util.cache import KeyedLock
 
 CLASS_BLUEPRINTS = ("student", "instructor")
 # A whole class can share an address with a client that floods the server, so each kind of request has its own line.
 LINES = {**dict.fromkeys(CLASS_BLUEPRINTS, "class"), "static": "files", "health": "files", "playground": "playground"}
 MAX_WAITING_PER_CLIENT = 2_000  # A request keeps its place and its connection even if a proxy has given up on it.
+LONG_TURN_S = 0.02
+LONG_WAIT_S = 1.0
 MAX_FORM_FIELDS = 100
 SMALL_BODY_BYTES = 16_000
 MAX_UPLOADS_PER_CLIENT = 50  # A larger body is held in memory for as long as its client takes to send it.
 
-_lines = KeyedLock()
+_last_in_line: dict[Hashable, Future[float]] = {}  # Each result is the time at which that turn began.
 
 
 def install(app: Flask) -> None:
@@ -38,9 +41,19 @@ def yield_to_others() -> None:
 
 
 def take_turn(line: Hashable) -> None:
-    """Wait for a turn. Each line gets one per round of the event loop, so a flood delays only its own line."""
-    with _lines.hold(line):
+    """Wait for a turn, in order of arrival. Each line gets one turn per round of the event loop."""
+    ahead, mine = _last_in_line.get(line), Future[float]()
+    _last_in_line[line] = mine
+    try:
+        if ahead:
+            began_at = ahead.result()
+            if (took_s := time.monotonic() - began_at) > LONG_TURN_S:
+                time.sleep(took_s / 4)  # A quick request needs several rounds, so leave a gap that fits them all.
         yield_to_others()
+    finally:
+        mine.set_result(time.monotonic())
+        if _last_in_line.get(line) is mine:
+            _last_in_line.pop(line, None)
 
 
 def _start_request() -> None:
@@ -55,6 +68,8 @@ def _start_request() -> None:
         waiting[client] -= 1
         if not waiting[client]:
             waiting.pop(client, None)
+    if request.method == "GET" and time.monotonic() - g.arrived_at > LONG_WAIT_S and has_client_left():
+        raise RequestTimeout("The client closed the connection while its request was waiting.")
 
 
 def _start_upload() -> None:

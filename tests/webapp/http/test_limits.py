@@ -1,4 +1,7 @@
 import io
+import socket
+import subprocess
+import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
@@ -48,6 +51,33 @@ def test_a_stalled_line_delays_only_itself_and_its_length_is_limited(app, monkey
         released.set()
 
     assert [*statuses, first.result(), status("/glossary")] == [200, 200, 200, 429, 200, 200, 200]
+
+
+def test_a_request_that_has_just_had_a_turn_goes_to_the_back_of_its_line():
+    program = """
+from gevent import monkey; monkey.patch_all()
+import gevent
+from webapp.http.limits import take_turn
+
+def work(name):
+    for _ in range(3):
+        take_turn("line")
+        print(name, end="")
+
+gevent.joinall([gevent.spawn(work, name) for name in "abc"])
+"""
+    assert subprocess.check_output([sys.executable, "-c", program], text=True, timeout=60) == "abcabcabc"
+
+
+def test_a_page_is_not_rendered_for_a_client_that_left_while_it_waited(client, monkeypatch):
+    monkeypatch.setattr(limits, "LONG_WAIT_S", -1)
+    browser, connection = socket.socketpair()
+    with connection:
+        environ = {"queue_lab.socket": connection}
+        assert client.get("/glossary", environ_base=environ).status_code == 200
+        browser.close()
+        assert client.get("/glossary", environ_base=environ).status_code == 408
+        assert client.post("/quiz", environ_base=environ).status_code == 303, "what it sent is still saved"
 
 
 def test_unfinished_uploads_are_limited_per_client(app, monkeypatch):
