@@ -41,6 +41,8 @@ timeout: The call takes effect, and then raises TimeoutError.
 stall, race: The process pauses before the call, while the injector's `on_fault` lets other processes run.
 """
 
+END = "end"
+
 SQL_TABLE = re.compile(r"""\b(?:INTO|FROM|UPDATE(?:\s+OR\s+\w+)?)\s+["`\[]?(\w+)""", re.IGNORECASE)
 SQL_ACTIONS = {
     "begin": "begin its transaction",
@@ -84,7 +86,7 @@ class Point(NamedTuple):
     process: str
     name: str
     alias: str | None
-    """Its other name, from the previous call: `before-ack` is also `after-send-receipt`."""
+    """Its other name: `before-ack` is also `after-send-receipt`. The last point is also END."""
     call: Call
     """The call that comes next or, at the end of the function, the last one made."""
     file: str
@@ -148,7 +150,7 @@ class FaultInjector:
                     value = function(*args)
                     scheduler.check_alive()  # A bare `except` may have swallowed the crash.
                     if process.latest:
-                        self._reach(process, process.latest._replace(name=_after(process.latest), alias=None))
+                        self._reach(process, process.latest._replace(name=_after(process.latest), alias=END))
                     return Exit(value)
                 finally:
                     if process.transaction and process.transaction.in_transaction:

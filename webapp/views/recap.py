@@ -2,24 +2,34 @@
 
 from typing import Any
 
-from flask import Blueprint, render_template
+from flask import Blueprint, render_template, request
 from werkzeug import Response
 
 from lessons.catalog import contents
-from lessons.chapters.c12_recap.designs import CRASH_POINTS, DESIGNS
+from lessons.chapters.c12_recap.designs import CRASH_POINTS, DESIGNS, PREDICTED_CELLS
 from lessons.chapters.c12_recap.scenarios import crash_table
 from webapp.content.navigation import chapter_context
-from webapp.runs.query import parse_view_query
+from webapp.http.validation import validate_query
+from webapp.runs.query import parse_view_query, parse_view_url
 from webapp.runs.responses import stage_page
 
 CHAPTER = "recap"
+ANSWERS = {"lost": "Never", "once": "Once", "twice": "Twice"}
 
 bp = Blueprint("recap", __name__, url_prefix=f"/{CHAPTER}")
 
 
 @bp.get("")
 def page() -> str:
-    return render_template("recap/index.html", **chapter_context(contents.chapter(CHAPTER)), **_table())
+    """Show the recap. The query holds the learner's predictions, and the table stays folded until there are some."""
+    validate_query({**dict.fromkeys(PREDICTED_CELLS, tuple(ANSWERS)), "table": ("1",)})
+    guesses = {name: request.args[name] for name in PREDICTED_CELLS if name in request.args}
+    summaries = {
+        name: parse_view_url(f"/{CHAPTER}/crash?design={cell.design}&crash={cell.crash}").run.outcome().summary
+        for name, cell in PREDICTED_CELLS.items()
+    }
+    predictions = {"cells": PREDICTED_CELLS, "answers": ANSWERS, "guesses": guesses, "summaries": summaries}
+    return render_template("recap/index.html", **chapter_context(contents.chapter(CHAPTER)), **predictions, **_table())
 
 
 @bp.get("/crash")

@@ -7,7 +7,7 @@ from lessons.authoring.outcome import Outcome
 from lessons.chapters.c12_recap.programs import PAID
 from lessons.reference.idempotent_consumer import points_for
 from lessons.simulation import facts
-from lessons.simulation.narration import capitalize, times
+from lessons.simulation.narration import capitalize, join_names, times
 
 EARNED = points_for(PAID["amount_kobo"])
 
@@ -44,7 +44,7 @@ def outcome(moment: Moment) -> Outcome:
     balance = points(committed(moment))
     label = f"{balance} points, expected {EARNED}"
     if not moment.finished and balance <= EARNED:
-        return Outcome("pending", label, "")
+        return Outcome("pending", f"{balance} points so far", "")
     kinds = (facts.Enqueued, facts.Crashed, facts.RolledBack, facts.LeaseExpired, facts.Claimed, facts.Acked)
     evidence = [step for kind in kinds for step in moment.steps(kind)]
     evidence += moment.steps(facts.RowsWritten, table="loyalty") + moment.steps(facts.RowsWritten, count=0)
@@ -59,30 +59,33 @@ def outcome(moment: Moment) -> Outcome:
     if not balance:
         return Outcome("bad", label, "Ada's order is saved, but she never gets her points.", steps)
     if balance != EARNED:
-        return Outcome("bad", label, f"Ada gets her points {times(balance // EARNED)} for one order.", steps)
-    crash = "despite the crash" if has_crashed else "and the run never reached that crash point"
-    return Outcome("good", label, f"Ada gets her points exactly once, {crash}.", steps)
+        credits = times(len(moment.steps(facts.RowsWritten, table="loyalty")))
+        return Outcome("bad", label, f"Ada is credited {credits} for one order, and has {balance} points.", steps)
+    crash = "despite the crash" if has_crashed else "and nothing crashed"
+    return Outcome("good", f"{balance} points", f"Ada gets her points once, {crash}.", steps)
 
 
 def caption(moment: Moment) -> str | None:
     """Describe a step in terms of the order, its message and Ada's balance."""
     actor = capitalize(moment.fact.actor)
     match moment.fact:
-        case facts.RowsWritten(table="orders"):
-            return f"{actor} inserts Ada's order 1001."
-        case facts.RowsWritten(table="outbox", verb="insert"):
-            return f"{actor} inserts the message outbox-1 in the same transaction."
-        case facts.RowsWritten(table="outbox"):
-            return f"{actor} marks outbox-1 as sent."
+        case facts.RowsWritten(table="orders", rows=((_, order_id, _),)):
+            return f"{actor} inserts order {order_id}."
+        case facts.RowsWritten(table="outbox", verb="insert", rows=((_, row_id, _),)):
+            where = " in the same transaction" if moment.state.uncommitted else ""
+            return f"{actor} inserts the message outbox-{row_id}{where}."
+        case facts.RowsWritten(table="outbox", verb="update", rows=((_, row_id, _),)):
+            return f"{actor} marks outbox-{row_id} as sent."
         case facts.RowsRead(table="outbox"):
-            unsent = any(sent_at_ms is None for *_, sent_at_ms in rows(moment, "outbox"))
-            return f"{actor} polls for unsent rows and finds {'outbox-1' if unsent else 'nothing'}."
+            unsent = [f"outbox-{id}" for id, *_, sent_at_ms in rows(moment, "outbox") if sent_at_ms is None]
+            return f"{actor} polls for unsent rows and finds {join_names(unsent) or 'nothing'}."
         case facts.RowsWritten(table="processed_messages", count=0):
-            return f"{actor} finds the job's ID already recorded, so it skips the points."
-        case facts.RowsWritten(table="processed_messages"):
+            return f"{actor} finds the job's ID already recorded."
+        case facts.RowsWritten(table="processed_messages", verb="insert"):
             return f"{actor} records the job's ID as processed."
         case facts.RowsWritten(table="loyalty"):
-            return f"{actor} adds the points. Ada's balance goes from {points(moment) - EARNED} to {points(moment)}."
+            before = points(moment.at(moment.number - 1))
+            return f"{actor} adds the points. Ada's balance goes from {before} to {points(moment)}."
         case facts.Acked() if moment.params.design == "enqueue-after-commit":
             return f"The queue deletes {moment.step.job} as part of handing it out."
         case facts.Claimed() if moment.params.design == "enqueue-after-commit":

@@ -4,26 +4,40 @@ from functools import cache
 
 from lessons.authoring.queue_factory import make_queue
 from lessons.authoring.scenario import Scenario, first
-from lessons.chapters.c12_recap import diagram, outcomes
+from lessons.chapters.c12_recap import diagram, outcomes, programs
 from lessons.chapters.c12_recap.designs import CRASH_POINTS, DESIGNS, Settings
-from lessons.chapters.c12_recap.programs import PAID
 from lessons.reference import idempotent_consumer, outbox
+from lessons.reference.hardened_queue import HardenedQueue
+from lessons.reference.job_queue import JobQueue
 from lessons.simulation import facts
+from lessons.simulation.faults import Fault
 from lessons.simulation.recorder import Recorder
+
+
+class DeletesOnClaim:
+    """A queue without leases, which forgets a job as it hands it out."""
+
+    def __init__(self, queue: JobQueue | HardenedQueue) -> None:
+        self._queue = queue
+        self.enqueue = queue.enqueue
+
+    def claim(self) -> object:
+        if job := self._queue.claim():
+            self._queue.ack(job.token)
+        return job
 
 
 def run(settings: Settings, recorder: Recorder) -> None:
     db = recorder.connect()
     db.executescript(outbox.SCHEMA + idempotent_consumer.SCHEMA)
-    db.execute("INSERT INTO loyalty VALUES (?, 0)", (PAID["customer_id"],))
-    remaining = {settings.crash}
-
-    def may_crash(point: str) -> None:
-        if point in remaining:
-            remaining.remove(point)
-            recorder.crash(CRASH_POINTS[point].when)
-
-    recorder.play(DESIGNS[settings.design].program, db, make_queue(recorder), recorder.clock, may_crash)
+    db.execute("INSERT INTO loyalty VALUES (?, 0)", (programs.PAID["customer_id"],))
+    design, leasing = DESIGNS[settings.design], make_queue(recorder)
+    queue = DeletesOnClaim(leasing) if design.worker is programs.work_without_ack else leasing
+    if crash := CRASH_POINTS.get(settings.crash):
+        recorder.faults.planned.append(Fault("crash", crash.process, crash.point))
+    recorder.play(
+        programs.place_one_order, recorder.faults.wrap(db), recorder.faults.wrap(queue), recorder.clock, design
+    )
 
 
 CRASH = Scenario(

@@ -32,8 +32,13 @@ def test_a_crash_before_the_commit_leaves_no_order():
 def test_a_crash_happens_wherever_the_design_has_that_process():
     for (crash, name), result in crash_table().items():
         design = DESIGNS[name]
-        exists = {"Checkout": True, "The relay": design.has_outbox, "The worker": design.has_queue}
+        exists = {"checkout": True, "the relay": design.has_outbox, "the worker": design.has_queue}
         assert (result != "no crash") == exists[CRASH_POINTS[crash].process], (crash, name)
+
+
+@pytest.mark.parametrize("design", DESIGNS)
+def test_every_design_works_when_nothing_crashes(design):
+    assert contents.scenario("recap/crash").play(design=design, crash="none").outcome().label == "204 points"
 
 
 def test_uncommitted_points_do_not_count():

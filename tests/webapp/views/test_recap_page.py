@@ -12,8 +12,18 @@ def test_a_cell_opens_its_run_with_the_program(client):
     html = page(client, cell["href"] + "&tab=code")
 
     assert html.select_one("[data-testid=outcome] span").text.startswith("408 points")
-    assert "def outbox(" in html.select_one("[data-testid=panel]").text
+    assert "def checkout_with_outbox(" in html.select_one("[data-testid=panel]").text
     assert [link["href"] for link in html.select("[data-testid=crash-table] [aria-current]")] == [cell["href"]]
+
+
+def test_the_table_stays_folded_until_the_predictions_are_checked_against_it(client):
+    assert not page(client, "/recap").select_one("#crash-table").has_attr("open")
+
+    html = page(client, "/recap?relay=twice&worker=lost&checkout=lost")
+
+    assert html.select_one("#crash-table").has_attr("open")
+    verdicts = [verdict.text for verdict in html.select("[data-testid=cell-predictions] strong")]
+    assert verdicts == ["Correct.", "Not quite.", "Correct."]
 
 
 def test_a_run_plays_as_a_stream(client):
