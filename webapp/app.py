@@ -20,6 +20,7 @@ from webapp.http.urls import SCENARIO_NAME_PATTERN, link, mount_at_prefix
 from webapp.logs import configure_json_logging, warn_once
 from webapp.stage import templating
 from webapp.views import (
+    build_it,
     chapters,
     editor,
     exercises,
@@ -113,6 +114,7 @@ def _register_blueprints(app: Flask) -> None:
     app.register_blueprint(glossary.bp)
     app.register_blueprint(health.bp)
     app.register_blueprint(chapters.bp)
+    app.register_blueprint(build_it.bp)
     app.register_blueprint(editor.bp)
     app.register_blueprint(exercises.bp)
     app.register_blueprint(pyodide.bp)

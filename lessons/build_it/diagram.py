@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from lessons.authoring import components
-from lessons.authoring.diagram import Area, Box, Card, Diagram, Layout, Tone, Wire, Zone
+from lessons.authoring.diagram import Area, Box, Card, Diagram, Layout, Point, Tone, Wire, Zone
 from lessons.authoring.moment import Moment
 from lessons.build_it.replay import NAME, RecordedTrial
 from lessons.build_it.shop import points_for
@@ -45,14 +45,14 @@ def draw(trial: RecordedTrial, moment: Moment) -> Diagram:
     left = [table for table in tables if next(role for role, name in writes if name == table) != "worker"]
     slots = [*left, *[""] * (MAX_EXTRA_TABLES - len(tables)), *(table for table in tables if table not in left)]
     ids = {box.id for box in boxes}
-    return Diagram(_wide(slots, ids), _tall(slots, ids), boxes, wires, [Zone("database", "Database")])
+    return Diagram(_wide(slots, ids, wires), _tall(slots, ids), boxes, wires, [Zone("database", "Database")])
 
 
 def _table_id(table: str) -> str:
     return f"table {table}"  # A learner's table could be named like another box.
 
 
-def _wide(slots: list[str], ids: set[str]) -> Layout:
+def _wide(slots: list[str], ids: set[str], wires: list[Wire]) -> Layout:
     width = 148 if "inbox" in ids else 186
     areas: dict[str, Area] = {
         "checkout": (8, 0, 172, 104),
@@ -64,8 +64,19 @@ def _wide(slots: list[str], ids: set[str]) -> Layout:
     for index, table in enumerate(["orders", *slots, "loyalty"]):
         areas[_table_id(table)] = (8 + index * (width + (8 if "inbox" in ids else 13)), 204, width, 112)
     areas = {id: area for id, area in areas.items() if id in ids}
-    routes = {"checkout>jobs": [(160, 104), (160, 126), (388, 126)]} if "relay" in ids else {}
+    routes = {wire.id: _route_to_table(wire, areas) for wire in wires if wire.target.startswith(_table_id(""))}
+    if "relay" in ids:
+        routes["checkout>jobs"] = [(170, 104), (170, 126), (388, 126)]
     return Layout(800, 324, areas | {"database": (0, 174, 632 if "inbox" in ids else 800, 150)}, routes)
+
+
+def _route_to_table(wire: Wire, areas: dict[str, Area]) -> list[Point]:
+    """Run a wire down, along the gap above the database, and down again. Each function has a lane of its own."""
+    (x, y, width, height), (table_x, table_y, _, _) = areas[wire.source], areas[wire.target]
+    lane = list(PROCESSES).index(wire.source)
+    end_x, gap_y = table_x + 100 + 14 * lane, 152 + 6 * lane
+    start_x = min(max(end_x, x + 28), x + width - 28)
+    return [(start_x, y + height), (start_x, gap_y), (end_x, gap_y), (end_x, table_y)]
 
 
 def _tall(slots: list[str], ids: set[str]) -> Layout:
@@ -84,7 +95,10 @@ def _tall(slots: list[str], ids: set[str]) -> Layout:
         areas |= {id: (x, top, 166, height) for x, id in zip((0, 194), row, strict=True) if id in ids}
         if ids.intersection(row):
             top += height + (48 if "jobs" in row else 24)
-    return Layout(360, top - 24, areas)
+    routes: dict[str, list[Point]] = {}
+    if "relay" in ids:
+        routes["checkout>jobs"] = [(166, 90), (180, 90), (180, areas["jobs"][1] + 40), (166, areas["jobs"][1] + 40)]
+    return Layout(360, top - 24, areas, routes)
 
 
 def _role_box(trial: RecordedTrial, moment: Moment, role: str, names: list[str]) -> Box:
@@ -114,7 +128,7 @@ def _table_box(moment: Moment, table: str) -> Box:
     written = {change[:2] for change in getattr(moment.fact, "rows", ())}
     cards = []
     for row_id, values in sorted(state.by_rowid.items()) if state else ():
-        label, note, tone = str(values[0]), "", "good"
+        label, note, tone = str(values[0]), "saved" if len(str(values[0])) <= 6 else "", "good"
         if table == "outbox" and state and "sent" in state.columns:
             is_sent = values[state.columns.index("sent")]
             label, note, tone = f"row {label}", "sent" if is_sent else "unsent", "good" if is_sent else "waiting"
@@ -185,4 +199,4 @@ def _worker_wires(moment: Moment) -> list[Wire]:
 def _table_wire(moment: Moment, role: str, table: str) -> Wire:
     fact = moment.fact
     is_active = isinstance(fact, facts.RowsWritten | facts.RowsRead) and fact.table == table
-    return Wire(role, _table_id(table), tone=_tone(moment, role, is_active))
+    return Wire(role, _table_id(table), tone=_tone(moment, role, is_active), id=f"{role}>{_table_id(table)}")

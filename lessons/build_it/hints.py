@@ -37,7 +37,8 @@ REPUBLISHED = Hint(
 )
 DUAL_WRITE = Hint(
     "No transaction covers both the database and the queue. Save the order and its message in one transaction, with "
-    "`add_to_outbox`. Then have the relay enqueue `unsent_messages(db)` and call `mark_sent` for each.",
+    "`add_to_outbox(db, type, order)`. Then, for each `(id, type, payload)` in `unsent_messages(db)`, have the relay "
+    "enqueue a job and call `mark_sent(db, id)`.",
     "outbox",
 )
 EARLY_JOB = Hint(

@@ -112,7 +112,7 @@ def _verdict(trial: Trial, round: Round) -> object:
 
 
 def _report_pass(round: Round, search: Search) -> Report:
-    bound = "one fault" if round.max_faults == 1 else f"up to {round.max_faults} faults"
+    bound = "up to one fault" if round.max_faults == 1 else "up to two faults"
     headline = f"Your code survived {plural(sum(search.counts), 'schedule')} of {bound}."
     story = f"That isn't a proof. {round.untested} {BLIND_SPOTS}"
     return Report(round.number, "passed", headline, story, notes=list(search.notes.values()))

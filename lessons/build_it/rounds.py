@@ -33,7 +33,7 @@ ROUNDS = (
     Round(
         1,
         "Worker crashes",
-        "The worker can crash before or after any call. Make every saved order earn its points once.",
+        "The worker can crash at any call. Make every saved order earn its points once.",
         start="naive",
         solution="idempotent",
         untested="Only the worker crashed, and only once in a run.",

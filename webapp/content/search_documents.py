@@ -44,6 +44,7 @@ PAGES = (
         "Simulate your own queue system, with your arrival rates, workers, leases and retries.",
         keywords="simulator, calculator, my own numbers, preset",
     ),
+    Document("Page", "/build", "Build it", "Write a reliable checkout, and watch a checker try to break it."),
     Document("Page", "/troubleshoot", "Troubleshoot", "Find a problem's cause by its symptom.", keywords="debug, help"),
     Document("Page", "/in-your-stack", "In your stack", "Compare how real queue systems behave.", keywords="versus"),
     Document("Page", "/glossary", "Glossary", "Definitions of the terms used in the lesson."),

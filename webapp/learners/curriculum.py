@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 
 from lessons.authoring.predictions import Prediction
+from lessons.build_it.rounds import ROUNDS
 from lessons.catalog import contents, exercises
 
 RETIRED_EXERCISES = ("refuse-a-stale-ack", "renew-a-lease", "replay-dead-letters")
@@ -15,8 +16,14 @@ def chapter_titles() -> dict[str, str]:
 
 
 def exercise_titles() -> dict[str, str]:
-    """Return the exercise titles by slug."""
-    return {exercise.slug: exercise.title for exercise in exercises.exercises()}
+    """Return the exercise titles by slug. Each round of "Build it" counts as an exercise."""
+    rounds = {round.slug: f"Build it, round {round.number}: {round.title}" for round in ROUNDS}
+    return {exercise.slug: exercise.title for exercise in exercises.exercises()} | rounds
+
+
+def exercise_path(slug: str) -> str:
+    """Return the URL of an exercise or a round, without the path prefix."""
+    return next((f"/build?round={round.number}" for round in ROUNDS if round.slug == slug), f"/practice/{slug}")
 
 
 def goal_titles(slug: str | None = None) -> dict[str, str]:

@@ -32,6 +32,7 @@ class Summary:
     read: dict[str, str]
     solved: dict[str, str]
     exercise_titles: dict[str, str]
+    exercise_paths: dict[str, str]
     goals_reached: int
     attempts: tuple[Attempt, ...]
     best_score: int | None
@@ -66,6 +67,7 @@ def summarize(progress: Progress) -> Summary:
         read={chapter.slug: chapter.read_at for chapter in chapters if chapter.read_at},
         solved={slug: progress.exercises[slug] for slug in exercise_titles if slug in progress.exercises},
         exercise_titles=exercise_titles,
+        exercise_paths={slug: curriculum.exercise_path(slug) for slug in exercise_titles},
         goals_reached=sum(len(chapter.goals) for chapter in chapters),
         attempts=progress.attempts,
         best_score=max((attempt.score for attempt in progress.attempts if not attempt.first_unanswered), default=None),

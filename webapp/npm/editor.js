@@ -4,7 +4,15 @@ import { defaultKeymap, history, historyKeymap, indentWithTab } from "@codemirro
 import { pythonLanguage } from "@codemirror/lang-python";
 import { bracketMatching, HighlightStyle, indentOnInput, indentUnit, syntaxHighlighting } from "@codemirror/language";
 import { EditorState, StateEffect, StateField } from "@codemirror/state";
-import { Decoration, drawSelection, EditorView, highlightActiveLine, keymap, lineNumbers } from "@codemirror/view";
+import {
+  Decoration,
+  drawSelection,
+  EditorView,
+  highlightActiveLine,
+  keymap,
+  lineNumbers,
+  WidgetType,
+} from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 
 const MAX_HANGING_INDENT = 32; // columns
@@ -26,6 +34,16 @@ const theme = EditorView.theme({
   },
   "&.cm-focused .cm-matchingBracket": { backgroundColor: tint(18) },
   ".cm-line.cm-errorLine": { backgroundColor: "var(--bad-soft)" },
+  ".cm-label": { display: "flex", alignItems: "center", gap: "0.6em", padding: "2px 0.6rem 2px 6px" },
+  ".cm-label::before": { content: '""', flex: "1", borderTop: "2px dashed var(--bad)" },
+  ".cm-label span": {
+    padding: "0.2em 0.8em",
+    border: "2px solid",
+    borderRadius: "1em",
+    backgroundColor: "var(--bad-soft)",
+    color: "var(--bad)",
+    font: "600 0.78rem / 1.2 var(--font-sans)",
+  },
   "@media (forced-colors: active)": {
     ".cm-errorLine": { outline: "2px solid Highlight", outlineOffset: "-2px" },
     ".cm-matchingBracket": { outline: "1px solid" },
@@ -60,18 +78,31 @@ function hangingIndent() {
   return [EditorView.theme(rules), EditorView.decorations.compute(["doc"], decorateLines)];
 }
 
-// The highlighted error line. The effect's value is the offset of the line's start, or null to clear it.
-const setErrorLine = StateEffect.define();
-const errorLine = StateField.define({
+// The lines that the last run marked. The effect's value is the new set of decorations, and an edit clears them.
+const setMarks = StateEffect.define();
+const markedLines = StateField.define({
   create: () => Decoration.none,
   update(decorations, transaction) {
-    const effect = transaction.effects.find((candidate) => candidate.is(setErrorLine));
-    if (!effect) return transaction.docChanged ? Decoration.none : decorations;
-    if (effect.value === null) return Decoration.none;
-    return Decoration.set(Decoration.line({ class: "cm-errorLine" }).range(effect.value));
+    const effect = transaction.effects.find((candidate) => candidate.is(setMarks));
+    if (effect) return effect.value;
+    return transaction.docChanged ? Decoration.none : decorations;
   },
   provide: (field) => EditorView.decorations.from(field),
 });
+
+/** A dashed rule with a label, between two lines. */
+class Label extends WidgetType {
+  constructor(text) {
+    super();
+    this.text = text;
+  }
+
+  toDOM() {
+    const element = Object.assign(document.createElement("div"), { className: "cm-label" });
+    element.append(Object.assign(document.createElement("span"), { textContent: this.text }));
+    return element;
+  }
+}
 
 // When typing replaces a selection, browsers join the remaining lines with inline styles, which violates the CSP.
 const replaceSelectionOnInput = EditorView.domEventHandlers({
@@ -117,7 +148,7 @@ export function upgrade(textarea, { onRun, onChange }) {
     bracketMatching(),
     highlightActiveLine(),
     hangingIndent(),
-    errorLine,
+    markedLines,
     EditorView.lineWrapping,
     indentUnit.of("    "),
     pythonLanguage,
@@ -150,6 +181,19 @@ export function upgrade(textarea, { onRun, onChange }) {
   const savedStates = new Map();
   let currentFile = null;
 
+  function annotate(marks) {
+    const { doc } = view.state;
+    const decorations = [];
+    for (const { line, position, label } of marks.filter(({ line }) => line >= 1 && line <= doc.lines)) {
+      const { from, to } = doc.line(line);
+      const [side, offset] = position === "before" ? [-1, from] : [1, to];
+      if (position === "on") decorations.push(Decoration.line({ class: "cm-errorLine" }).range(from));
+      if (label) decorations.push(Decoration.widget({ widget: new Label(label), block: true, side }).range(offset));
+    }
+    const scroll = decorations.length ? [EditorView.scrollIntoView(decorations[0].from, { yMargin: 60 })] : [];
+    view.dispatch({ effects: [setMarks.of(Decoration.set(decorations, true)), ...scroll] });
+  }
+
   return {
     /** Replace the whole text as one undoable edit. */
     set text(text) {
@@ -176,11 +220,9 @@ export function upgrade(textarea, { onRun, onChange }) {
     },
 
     /** Highlight a line as the location of an error and scroll to it. Pass 0 to clear the highlight. */
-    mark(line) {
-      const { doc } = view.state;
-      const offset = line >= 1 && line <= doc.lines ? doc.line(line).from : null;
-      const scroll = offset === null ? [] : [EditorView.scrollIntoView(offset)];
-      view.dispatch({ effects: [setErrorLine.of(offset), ...scroll] });
-    },
+    mark: (line) => annotate([{ line, position: "on" }]),
+
+    /** Show `{line, position, label}` marks and scroll to the first. `position` is "before", "on" or "after". */
+    annotate,
   };
 }

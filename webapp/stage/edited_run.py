@@ -35,6 +35,7 @@ NO_DIAGRAM = Markup(
 NO_OUTCOME = Outcome("pending", "No verdict", "The program finished, but this scenario can't judge the edited run.")
 
 T = TypeVar("T")
+View = TypeVar("View", bound=ViewState)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -114,7 +115,7 @@ class EditedRun:
 
     def render(self, query: str) -> str:
         """Return the stage's HTML for a query string such as "step=3&tab=code"."""
-        view = self._parse_view(dict(parse_qsl(query)))
+        view = parse_view(EditorView, self.run, query, root=self._root)
         context = {"edited": self, "max_compared": MAX_COMPARED_STEPS, "render_diagram": _render_diagram}
         try:
             return render("editor.html", view=view, **context)
@@ -137,23 +138,24 @@ class EditedRun:
             with suppress(Crash):
                 output.end_line()
 
-    def _parse_view(self, query: dict[str, str]) -> EditorView:
-        """Read the view from a query. An edit can shorten the run, so a step that doesn't exist means the last."""
-        run = self.run
-        try:
-            step = run.step_number(query.get("step", "last" if run.scenario.interactive else "1"))
-        except LookupError:
-            step = run.last
-        if "move" in query:
-            step = step_after(run.recording.stops, step, int(query["move"]))
-        return EditorView(
-            run=run,
-            step=step,
-            tab=query.get("tab", "log"),
-            playing=query.get("play") == "1" and step < run.last,
-            pace_ms=int(query.get("pace", DEFAULT_PACE_MS)),
-            root=self._root,
-        )
+
+def parse_view(view_class: type[View], run: Run, query: str, **more: Any) -> View:
+    """Read a view from a query string. An edit can shorten the run, so a step that doesn't exist means the last."""
+    fields = dict(parse_qsl(query))
+    try:
+        step = run.step_number(fields.get("step", "last" if run.scenario.interactive else "1"))
+    except LookupError:
+        step = run.last
+    if "move" in fields:
+        step = step_after(run.recording.stops, step, int(fields["move"]))
+    return view_class(
+        run=run,
+        step=step,
+        tab=fields.get("tab", "log"),
+        playing=fields.get("play") == "1" and step < run.last,
+        pace_ms=int(fields.get("pace", DEFAULT_PACE_MS)),
+        **more,
+    )
 
 
 class _RecordedOutput(io.TextIOBase):

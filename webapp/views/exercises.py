@@ -12,7 +12,7 @@ from lessons.catalog import contents, exercises
 from lessons.catalog.contents import Chapter
 from lessons.catalog.exercises import UNANSWERED, Exercise, Feedback
 from webapp.content import markdown
-from webapp.content.navigation import chapter_context
+from webapp.content.navigation import Page, chapter_context, next_page
 from webapp.http.exceptions import BadRequestError
 from webapp.http.validation import parse_params
 from webapp.learners import summary
@@ -45,10 +45,10 @@ def exercise(name: str) -> str:
     return render_template("exercises/exercise.html", **_page_context(exercise, feedback))
 
 
-def _next_chapter(exercise: Exercise) -> Chapter | None:
-    """Return the chapter after the first one that links to an exercise."""
+def _next_chapter(exercise: Exercise) -> Chapter | Page | None:
+    """Return the page after the first chapter that links to an exercise."""
     linking = (chapter for chapter in contents.chapters() if f"(/practice/{exercise.slug})" in chapter.text)
-    return next((contents.neighbors(chapter)[1] for chapter in linking), None)
+    return next((next_page(chapter) for chapter in linking), None)
 
 
 def _page_context(exercise: Exercise, feedback: list[Feedback]) -> dict[str, Any]:

@@ -7,6 +7,8 @@ from flask import Blueprint, Response, jsonify, make_response, redirect, render_
 from werkzeug.exceptions import RequestEntityTooLarge
 
 from lessons.authoring import params
+from lessons.catalog import contents
+from webapp.content.navigation import next_page
 from webapp.db import DatabaseUnavailable
 from webapp.db.extension import get_database
 from webapp.db.rate_limit import SharedRateLimit
@@ -113,8 +115,7 @@ def delete() -> Response:
 
 def _record_visit(slug: str, finished: bool) -> Response:
     """Save the form's `place` and the goals reached there."""
-    slugs = list(curriculum.chapter_titles())
-    if slug not in slugs:
+    if slug not in curriculum.chapter_titles():
         raise NotFoundError(f'There is no chapter "{params.truncate(slug)}".')
     validate_form("place")
     place = without_root(without_trackers(request.form.get("place") or f"/{slug}"))
@@ -132,8 +133,8 @@ def _record_visit(slug: str, finished: bool) -> Response:
     learner, _ = identity.write(update)
     if not finished:
         return _saved(learner, link(place))
-    later = slugs[slugs.index(slug) + 1 :]
-    return _saved(learner, link(f"/{later[0]}") if later else url_for(".page"))
+    following = next_page(contents.chapter(slug))
+    return _saved(learner, link(f"/{following.slug}") if following else url_for(".page"))
 
 
 def _goals_reached_at(url: str) -> list[str]:

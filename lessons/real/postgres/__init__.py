@@ -1,6 +1,8 @@
 """The lesson's production path on PostgreSQL.
 
-Each module needs only psycopg 3, so you can copy it into your own project. Run the
-module's SCHEMA once. Producers can use any synchronous connection. Workers, relays and
-consumers need `autocommit=True`, and raise ValueError without it.
+checkout.py shows the other modules working together. Each of those needs only psycopg
+3, so you can copy it into your own project. Run each module's SCHEMA once.
+
+Producers can use any synchronous connection. Workers, relays and consumers need
+`autocommit=True`, and raise ValueError without it.
 """

@@ -1,9 +1,9 @@
 // Edit and run. The stage comes from the server until the learner runs their code, and from Pyodide after that.
 
-import { fetchJson, renderStep, useStageBundle } from "../python/client.js";
-import { sanitize } from "../python/sanitize.js";
+import { fetchJson, useStageBundle } from "../python/client.js";
+import { followPlayback, renderStage, stopPlayback } from "../python/playback.js";
 import { Workbench } from "../python/workbench.js";
-import { fetchStage, go, StageError, setLoader, stage } from "../stage/navigation.js";
+import { fetchStage, go, setLoader, stage } from "../stage/navigation.js";
 
 const VIEW_FIELDS = ["step", "move", "to", "view", "play", "pace", "tab", "file"];
 const MAX_OUTPUT_CHARS = 2_000;
@@ -15,9 +15,7 @@ const sources = await fetchJson(`${location.pathname}/files.json`);
 
 let recordedSettings = null; // The settings of the edited run, or null while the stage shows the original.
 let requestedOriginal = null; // Set while a change of settings is running the code again.
-let renders = Promise.resolve(); // The worker renders one step at a time.
 let shownProgram = null;
-let playTimer;
 
 useStageBundle(page.dataset.stageBundle);
 const workbench = new Workbench(page, {
@@ -38,7 +36,7 @@ function settingsOf(query) {
 const fetchOriginal = (query) => fetchJson(`${location.pathname}/original.json?${settingsOf(query)}`);
 
 async function createJob(texts) {
-  clearTimeout(playTimer);
+  stopPlayback();
   const files = Object.entries({ ...sources, ...texts }).map(([name, text]) => [`lessons/${name}`, text]);
   return {
     files: Object.fromEntries(files),
@@ -68,32 +66,24 @@ async function showResult(result, job) {
 
 /** Return the stage's HTML for a URL, running the edited code again if the URL has different settings. */
 async function loadStage(url) {
-  clearTimeout(playTimer);
+  stopPlayback();
   if (recordedSettings !== null && recordedSettings !== settingsOf(url.search)) {
     requestedOriginal = await fetchOriginal(url.search).catch(() => null);
     if (!requestedOriginal) return fetchStage(url); // The server's stage explains which setting is invalid.
     await workbench.run();
     requestedOriginal = null;
   }
-  if (recordedSettings === null) return fetchStage(url);
-
-  renders = renders.then(() => renderStep(url.searchParams.toString()));
-  const html = await renders;
-  if (typeof html !== "string") throw new StageError("Couldn't show that step. Run your code again.");
-  return sanitize(html);
+  return recordedSettings === null ? fetchStage(url) : renderStage(url);
 }
 
-/** Keep playing, and scroll the editor to the scenario's function whenever a setting selects a different one. */
+/** Scroll the editor to the scenario's function whenever a setting selects a different one. */
 function onStageChange() {
-  const next = document.getElementById("stream-timer");
-  clearTimeout(playTimer);
-  if (next) playTimer = setTimeout(() => go(next.href), Number(next.dataset.pace));
-
   const program = stage().querySelector("[data-program]")?.dataset.program;
   if (program && program !== shownProgram) workbench.reveal(names[0], `def ${program}(`);
   shownProgram = program;
 }
 
 setLoader(loadStage);
+followPlayback();
 document.addEventListener("stage:change", onStageChange);
 onStageChange();

@@ -115,15 +115,17 @@ export function loadPython(onProgress) {
 /**
  * Install `files` (`{path: source}`) and run a job. `run` in runner.py documents the other job and result fields.
  * The result also has `output` and a `status`: "ok", "error", "timeout", "stopped", "output-limit" or "failed".
+ * A job that reports its progress to `onProgress` may run for as long as it keeps doing so.
  */
-export function runPython({ files, ...job }) {
+export function runPython({ files, ...job }, onProgress) {
   stopPython();
   ensureIdleWorker();
   const worker = idleWorkers.shift();
   if (lastRecorder === worker) lastRecorder = null;
 
   return new Promise((resolve) => {
-    const timers = [];
+    let timeout;
+    let spareTimer;
     let output = "";
     let finished = false;
 
@@ -131,14 +133,25 @@ export function runPython({ files, ...job }) {
       if (finished) return; // Learner code can post extra messages.
       finished = true;
       cancelRun = null;
-      timers.forEach(clearTimeout);
+      clearTimeout(timeout);
+      clearTimeout(spareTimer);
       releaseWorker(worker, result);
       if (result.status !== "failed") ensureIdleWorker();
       resolve({ ...result, output });
     }
 
+    function restartTimers() {
+      clearTimeout(timeout);
+      clearTimeout(spareTimer);
+      timeout = setTimeout(() => finish({ status: "timeout" }), RUN_TIMEOUT_MS);
+      spareTimer = setTimeout(ensureIdleWorker, SLOW_RUN_MS);
+    }
+
     function onReply(type, data) {
-      if (type === "output") output += data;
+      if (type === "run-progress" && onProgress && !finished) {
+        restartTimers();
+        onProgress(data);
+      } else if (type === "output") output += data;
       else if (type === "done" && data) finish({ ...data, status: data.error ? "error" : "ok" });
       else if (type === "output-limit") finish({ status: "output-limit" });
       else if (type === "failed") finish({ status: "failed", error: data });
@@ -148,8 +161,7 @@ export function runPython({ files, ...job }) {
     worker.ready.then(
       () => {
         if (finished) return;
-        timers.push(setTimeout(() => finish({ status: "timeout" }), RUN_TIMEOUT_MS));
-        timers.push(setTimeout(ensureIdleWorker, SLOW_RUN_MS));
+        restartTimers();
         worker.request({ type: "run", files, job }, onReply);
       },
       (error) => finish({ status: "failed", error: error.message }),

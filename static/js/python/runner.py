@@ -14,14 +14,15 @@ import warnings
 from dataclasses import asdict, replace
 from json import dumps
 from pathlib import Path
-from time import sleep
+from time import monotonic, sleep
 
 HOME = Path("/home/pyodide")
 FILENAME = "exercise.py"
 PROJECT_PACKAGES = ("lessons", "webapp")
+PROGRESS_INTERVAL_S = 0.1
 STDOUT, STDERR = sys.stdout, sys.stderr
 
-last_run = None  # The most recent EditedRun, which `render_step` shows.
+last_run = None  # The most recent EditedRun or CheckedRun, which `render_step` shows.
 
 
 class TimerOnlyLoop(asyncio.BaseEventLoop):
@@ -61,12 +62,13 @@ def install(files_json: str) -> None:
     importlib.invalidate_caches()
 
 
-def run(job_json: str) -> str:
+def run(job_json: str, on_progress=lambda *counts: None) -> str:
     """Run a job and return the result as JSON.
 
     An exercise job has `source`, and optionally `check`, the name of a module that defines `check(source)`.
     An "Edit and run" job has `original` (the response of /SLUG/edit/original.json), `root` (the path prefix) and
     `changed` (the paths that the learner edited).
+    A "Build it" job has `source`, `round` (its number) and `root`, and reports to `on_progress`.
 
     The result has these fields:
         verdict: the checker's verdict, or null.
@@ -87,6 +89,8 @@ def run(job_json: str) -> str:
             last_run = _run_scenario(job["original"], job["root"])
             if last_run.error:
                 raise last_run.error
+        elif job.get("round"):
+            result["verdict"], last_run = _check_round(job, on_progress)
         else:
             _run_as_main(job["source"])
             if job.get("check"):
@@ -143,6 +147,24 @@ def _run_scenario(original: dict, root: str):
     )
     settings = params.parse(scenario.Params, original["settings"])
     return EditedRun(scenario, settings, [StepSummary(*step) for step in original["steps"]], root)
+
+
+def _check_round(job: dict, on_progress):
+    """Check a "Build it" file, and return the report and a CheckedRun, or None if there is no run to show."""
+    from lessons.build_it.report import check
+    from lessons.build_it.rounds import ROUNDS
+    from webapp.stage.checked_run import CheckedRun
+
+    reported_at = monotonic()
+
+    def report_progress(*counts: int) -> None:
+        nonlocal reported_at
+        if monotonic() - reported_at > PROGRESS_INTERVAL_S:
+            reported_at = monotonic()
+            on_progress(*counts)
+
+    report = check(job["source"], ROUNDS[job["round"] - 1], report_progress)
+    return report.to_json(), report.run and CheckedRun(report.run, job["round"], job["root"])
 
 
 def _describe_error(error: BaseException, changed_files: list[str]) -> dict:

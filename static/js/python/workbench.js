@@ -34,6 +34,7 @@ export class Workbench {
    * @param {string} [options.storageArea] "localStorage" (the default) or "sessionStorage".
    * @param {Function} options.createJob Takes the current texts and returns a job for `runPython`. May be async.
    * @param {Function} options.showResult Takes the result and the job, and returns a status message. May be async.
+   * @param {Function} [options.onProgress] Takes whatever progress the running job reports.
    */
   constructor(root, options) {
     this.#root = root;
@@ -69,11 +70,23 @@ export class Workbench {
 
     this.#setState("running", "Running…");
     this.#editor?.mark(0);
-    const result = await runPython(job);
+    const result = await runPython(job, this.#options.onProgress);
     const message = await this.#showResult(result, job);
     this.#busy = false;
     this.#setState("ready", message);
     this.#root.dataset.outcome = result.status;
+  }
+
+  /** Replace the open file with its original text, and offer to undo that. */
+  async reset() {
+    await this.#editorLoaded.catch(() => {});
+    this.#replaceWithUndo(this.#options.files[this.#file]);
+    this.#announce("Restored the starting code.");
+  }
+
+  /** Label lines until the next edit or run. See `annotate` in webapp/npm/editor.js. */
+  annotate(marks) {
+    this.#editor?.annotate(marks);
   }
 
   /** If `file` is open, scroll to the first line that starts with `prefix`. */
@@ -102,10 +115,7 @@ export class Workbench {
     this.#part("file")?.addEventListener("change", ({ target }) => this.#openFile(target.value));
     this.#part("run").addEventListener("click", () => this.run());
     this.#part("stop").addEventListener("click", stopPython);
-    this.#part("reset").addEventListener("click", () => {
-      this.#replaceWithUndo(this.#options.files[this.#file]);
-      this.#announce("Restored the original code.");
-    });
+    this.#part("reset").addEventListener("click", () => this.reset());
     this.#part("undo").addEventListener("click", () => {
       this.#setText(this.#undo.text);
       this.#announce("Restored your code.");

@@ -98,7 +98,7 @@ self.onmessage = async ({ data: { type, files, job, query, preloadStage } }) => 
       send("ready");
     } else if (type === "run") {
       output = new OutputBuffer();
-      const result = globals.get("run")(JSON.stringify(job));
+      const result = globals.get("run")(JSON.stringify(job), (...counts) => send("run-progress", counts));
       output.flush();
       send("done", JSON.parse(result));
     } else if (type === "render") {

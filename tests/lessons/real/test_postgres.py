@@ -394,3 +394,26 @@ def test_handler_can_recover_from_an_error_in_its_own_savepoint(consumer, db):
             db.execute("SELECT 1 / 0")
 
     assert [consumer.process_once(db, "loyalty", "order-1-paid", handle) for _ in range(2)] == [True, False]
+
+
+def test_checkout_credits_and_emails_once_despite_a_timeout_and_a_second_publication(db, job_queue):
+    shop = import_module("lessons.real.postgres.checkout")
+    db.execute(shop.SCHEMA)
+    queue, keys = job_queue.JobQueue(db, backoff=lambda attempt: 0), []
+
+    class Mailer:
+        def send_receipt(self, order, idempotency_key):
+            keys.append(idempotency_key)
+            if len(keys) == 1:
+                raise TimeoutError
+
+    shop.checkout(db, {"order_id": 1001, "customer_id": 7, "email": "ada@example.com", "total_kobo": 2_042_500})
+    for _ in range(2):
+        assert shop.relay(db, queue) == 1
+        while shop.worker(db, queue, Mailer()):
+            pass
+        db.execute("UPDATE outbox SET sent_at = NULL")  # as if the relay had crashed before it committed
+
+    assert column(db, "SELECT points FROM loyalty") == [204]
+    assert keys == ["order-1001-receipt"] * 3
+    assert queue.pending == 0

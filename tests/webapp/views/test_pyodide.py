@@ -148,3 +148,14 @@ def test_edited_runs_show_their_output_differences_and_errors(run_jobs, edit_job
     assert (raising["steps"], raising["file"]) == (3, "lessons/chapters/c05_redelivery/programs.py")
     assert 'data-step="3"' in raising["html"]
     assert (unparsable["html"], unparsable["line"]) == (None, raising["line"])
+
+
+def test_build_it_checks_and_renders_with_only_the_bundled_files(app, run_jobs, soup):
+    files = json.loads(app.extensions["assets"]["py/stage.json"].body)
+    job = {"source": soup("/build?round=2").textarea.text, "round": 2, "root": "/lab", "query": "step=fault&move=1"}
+
+    (result,) = run_jobs([(files, job)])
+
+    assert (result["verdict"]["status"], result["reusable"]) == ("failed", True)
+    assert "Checkout crashes before it can enqueue the job." in result["html"]
+    assert 'data-url="/lab/build?round=2&amp;step=5"' in result["html"]

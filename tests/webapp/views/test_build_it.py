@@ -1,0 +1,53 @@
+import io
+import zipfile
+
+import pytest
+from bs4 import BeautifulSoup
+
+from lessons.build_it.rounds import ROUNDS
+from lessons.catalog.excerpts import read_source
+
+
+def current_round(page):
+    return page.select_one("#build-it")["data-round"]
+
+
+@pytest.mark.parametrize("round", ROUNDS, ids=lambda round: round.slug)
+def test_round_opens_with_its_start_and_offers_it_as_a_file(soup, client, round):
+    page = soup(f"/build?round={round.number}&step=3&tab=tables")
+
+    start = read_source(f"build_it/versions/{round.start}.py")
+    assert page.textarea.text == start
+    assert client.get(page.select_one("[data-download]")["href"]).text == start
+
+
+@pytest.mark.parametrize("query", ["round=0", "round=5", "round=one", "round=1&round=2", "code=pass"])
+def test_invalid_query_is_rejected(client, query):
+    assert client.get(f"/build?{query}").status_code == 400
+
+
+def test_page_resumes_at_the_first_round_that_is_not_passed(client):
+    def soup(url):
+        return BeautifulSoup(client.get(url).text, "html.parser")
+
+    assert current_round(soup("/build")) == "1"
+
+    client.post(soup("/build").select_one("[data-solved-url]")["data-solved-url"])
+
+    page = soup("/build")
+    assert current_round(page) == "2"
+    assert [chip["href"] for chip in page.select(".chip.passed")] == ["/build?round=1"]
+    assert soup("/progress").select_one('.checks a[href="/build?round=1"]')
+
+
+def test_page_comes_between_fan_out_and_testing(soup, client):
+    assert soup("/fan-out").select_one("#onward a")["href"] == "/build"
+    assert client.post("/progress/read/fan-out").location == "/build"
+    assert soup("/build").select_one("a[rel=next]")["href"] == "/testing"
+
+
+def test_postgres_download_has_the_modules_that_checkout_imports(client):
+    archive = zipfile.ZipFile(io.BytesIO(client.get("/build/postgres.zip").data))
+
+    modules = ("__init__", "checkout", "idempotent_consumer", "job_queue", "outbox")
+    assert {f"shop/{module}.py" for module in modules} <= set(archive.namelist())
