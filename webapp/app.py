@@ -27,6 +27,7 @@ from webapp.views import (
     glossary,
     health,
     metrics,
+    moved,
     mutation_testing,
     playground,
     progress,
@@ -116,6 +117,7 @@ def _register_blueprints(app: Flask) -> None:
     app.register_blueprint(chapters.bp)
     app.register_blueprint(build_it.bp)
     app.register_blueprint(editor.bp)
+    app.register_blueprint(moved.bp)
     app.register_blueprint(exercises.bp)
     app.register_blueprint(pyodide.bp)
     app.register_blueprint(playground.bp)
@@ -136,7 +138,7 @@ def _check_slug_conflicts(app: Flask) -> None:
     reserved_slugs = {parts[0] for parts in routes if not parts[0].startswith("<")}
     reserved_suffixes = {parts[1] for parts in routes if parts[0].startswith("<") and len(parts) > 1}
     custom_view_slugs = {exercises.CHAPTER, quiz.CHAPTER, mutation_testing.CHAPTER, recap.CHAPTER}
-    for chapter in contents.chapters():
+    for chapter in contents.chapters_and_deep_dives():
         has_custom_view = chapter.slug in custom_view_slugs
         if chapter.slug in reserved_slugs and (chapter.scenarios or not has_custom_view):
             raise SlugConflictError(

@@ -2,6 +2,9 @@
 
 A chapter has a text.md. With a scenarios.py it gets a stage, and it may also have a questions.py and a goals.py.
 If scenarios.py sets STANDALONE, the chapter stays a text chapter, and shows its scenarios on pages of their own.
+
+A folder dNN_name is a deep dive: an optional page that is built like a chapter, but has no number and no place in the
+reading order.
 """
 
 import importlib
@@ -26,10 +29,11 @@ MINUTES_PER_SCENE, MINUTES_PER_QUESTION, MINUTES_PER_GOAL = 0.3, 0.75, 1.25
 
 @dataclass(frozen=True, eq=False)
 class Chapter:
-    """One chapter. `number` counts from 1, `text` is Markdown, and `folder` is relative to the lessons package."""
+    """One chapter. `text` is Markdown, and `folder` is relative to the lessons package."""
 
     slug: str
-    number: int
+    number: int | None
+    """Counts from 1. A deep dive has none."""
     title: str
     summary: str
     text: str
@@ -82,19 +86,26 @@ def chapters() -> tuple[Chapter, ...]:
     return tuple(_load(folder, number) for number, folder in enumerate(folders, start=1))
 
 
+@cache
+def chapters_and_deep_dives() -> tuple[Chapter, ...]:
+    """Return the chapters, followed by the deep dives."""
+    folders = sorted(path.parent for path in LESSONS.glob("chapters/d*/text.md"))
+    return (*chapters(), *(_load(folder, None) for folder in folders))
+
+
 def chapters_with_stage() -> tuple[Chapter, ...]:
-    """Return the chapters that show their scenarios on a stage next to the text."""
-    return tuple(chapter for chapter in chapters() if chapter.scenarios)
+    """Return the chapters and deep dives that show their scenarios on a stage next to the text."""
+    return tuple(chapter for chapter in chapters_and_deep_dives() if chapter.scenarios)
 
 
 def scenarios() -> tuple[Scenario, ...]:
     """Return every scenario of every chapter."""
-    return tuple(scenario for chapter in chapters() for scenario in chapter.all_scenarios)
+    return tuple(scenario for chapter in chapters_and_deep_dives() for scenario in chapter.all_scenarios)
 
 
 def chapter(slug: str) -> Chapter:
     """Return the chapter with this slug. Raises KeyError if there is none."""
-    return {chapter.slug: chapter for chapter in chapters()}[slug]
+    return {chapter.slug: chapter for chapter in chapters_and_deep_dives()}[slug]
 
 
 def scenario(path: str) -> Scenario:
@@ -106,16 +117,18 @@ def scenario(path: str) -> Scenario:
 
 def chapter_of(scenario: Scenario) -> Chapter | None:
     """Return a scenario's chapter, or None for a scenario from elsewhere, such as a recording of a real queue."""
-    return next((chapter for chapter in chapters() if chapter.slug == scenario.chapter_slug), None)
+    return next((chapter for chapter in chapters_and_deep_dives() if chapter.slug == scenario.chapter_slug), None)
 
 
 def neighbors(chapter: Chapter) -> tuple[Chapter | None, Chapter | None]:
-    """Return the previous and the next chapter."""
+    """Return the previous and the next chapter. A deep dive has neither."""
+    if chapter.number is None:
+        return None, None
     padded = (None, *chapters(), None)
     return padded[chapter.number - 1], padded[chapter.number + 1]
 
 
-def _load(folder: Path, number: int) -> Chapter:
+def _load(folder: Path, number: int | None) -> Chapter:
     slug = folder.name.partition("_")[2].replace("_", "-")
     relative = f"chapters/{folder.name}"
     chapter = Chapter(slug, number, *split_markdown(f"{relative}/text.md"), relative)

@@ -91,11 +91,12 @@ def _troubleshooting() -> Iterator[Document]:
 
 
 def _chapters() -> Iterator[Document]:
-    for chapter in contents.chapters():
+    for chapter in contents.chapters_and_deep_dives():
         opening, sections = _split_sections(chapter.text)
-        yield Document("Chapter", f"/{chapter.slug}", chapter.title, _plain_text(f"{chapter.summary}\n\n{opening}"))
+        kind: Literal["Chapter", "Page"] = "Chapter" if chapter.number else "Page"
+        yield Document(kind, f"/{chapter.slug}", chapter.title, _plain_text(f"{chapter.summary}\n\n{opening}"))
         for heading, body in sections:
-            yield Document("Chapter", f"/{chapter.slug}#{markdown.anchor(heading)}", heading, body, chapter.title)
+            yield Document(kind, f"/{chapter.slug}#{markdown.anchor(heading)}", heading, body, chapter.title)
         for scenario in chapter.scenarios[1:]:  # The first one has the chapter's own URL.
             yield Document("Scenario", f"/{scenario.slug}", scenario.title, scenario.intro, chapter.title)
 

@@ -1,7 +1,5 @@
 """Consumers, the balances they change, and the transaction boundary around their writes."""
 
-from dataclasses import replace
-
 from lessons.authoring import components
 from lessons.authoring.diagram import Box, Card, Diagram, Layout, Tone, Wire, Zone
 from lessons.authoring.moment import Moment
@@ -11,7 +9,6 @@ from lessons.simulation import facts
 
 NAIVE, IDEMPOTENT, CONSUMER = "the naive consumer", "the idempotent consumer", "the consumer"
 PROVIDER = "the payment provider"
-WORKERS = ("worker A", "worker B")
 
 BOTH_WIDE = Layout(
     800,
@@ -148,51 +145,6 @@ def draw_payment(moment: Moment) -> Diagram:
         Wire(PROVIDER, "Ada", tone="active" if isinstance(moment.fact, facts.SideEffect) else "plain"),
     ]
     return Diagram(PAYMENT_WIDE, PAYMENT_TALL, boxes, wires)
-
-
-QUEUE_WIDE = Layout(
-    800,
-    270,
-    {
-        "dead-letters": (0, 0, 184, 270),
-        "jobs": (196, 0, 184, 270),
-        "worker A": (454, 0, 156, 128),
-        "worker B": (454, 142, 156, 128),
-        "Ada": (634, 0, 166, 270),
-    },
-)
-QUEUE_TALL = Layout(
-    360,
-    496,
-    {
-        "dead-letters": (0, 380, 184, 116),
-        "jobs": (0, 0, 360, 166),
-        "worker A": (0, 230, 172, 110),
-        "worker B": (188, 230, 172, 110),
-        "Ada": (192, 380, 168, 116),
-    },
-)
-
-
-def draw_failure_mode(moment: Moment) -> Diagram:
-    return draw_queue(moment, f"{moment.params.queue.capitalize()} queue")
-
-
-def draw_queue(moment: Moment, title: str, footer: str = "") -> Diagram:
-    """Draw a queue with its dead letters, two workers and Ada's inbox."""
-    workers = [components.worker_box(moment, worker) for worker in WORKERS]
-    for logged in moment.facts(facts.Noted, topic="attempt"):
-        workers[0] = replace(workers[0], footer=f"logged attempt {logged.value}")
-    boxes = [
-        replace(components.queue_box(moment, title=title), footer=footer),
-        components.dead_letter_box(moment),
-        *workers,
-        components.effects_box(moment, "Ada", "Ada's inbox"),
-    ]
-    wires = []
-    for worker in WORKERS:
-        wires += [*components.worker_wires(moment, worker), components.effect_wire(moment, worker, "Ada")]
-    return Diagram(QUEUE_WIDE, QUEUE_TALL, boxes, wires)
 
 
 def _deliveries_box(moment: Moment) -> Box:

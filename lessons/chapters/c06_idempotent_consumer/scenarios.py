@@ -7,16 +7,14 @@ from dataclasses import asdict, dataclass
 from lessons.authoring import params
 from lessons.authoring.diagram import Action
 from lessons.authoring.moment import Moment
-from lessons.authoring.queue_factory import make_queue, queue_setting
+from lessons.authoring.queue_factory import make_queue
 from lessons.authoring.scenario import Comparison, Control, Scenario, Side, first, nth
-from lessons.chapters.c06_idempotent_consumer import diagram, outcomes, points, policies, programs
-from lessons.chapters.c06_idempotent_consumer.services import PaymentProvider, RepeatingQueue, WorkerLog
-from lessons.reference.hardened_queue import Policy
+from lessons.chapters.c06_idempotent_consumer import diagram, outcomes, points, programs
+from lessons.chapters.c06_idempotent_consumer.services import PaymentProvider, RepeatingQueue
 from lessons.reference.idempotent_consumer import SCHEMA
 from lessons.reference.worker import Delivery
 from lessons.simulation import facts
 from lessons.simulation.recorder import Recorder
-from lessons.simulation.services import Mailer
 
 MAX_DELIVERIES = 20
 
@@ -90,59 +88,6 @@ def run_payment(settings: KeySettings, recorder: Recorder) -> None:
     recorder.play(programs.charge_card, queue, recorder.clock, PaymentProvider(recorder), keys[settings.key])
 
 
-@dataclass(frozen=True)
-class FailureModeSettings:
-    mode: str = params.choice(
-        "late-ack",
-        {
-            "late-ack": "Late ack",
-            "late-fail": "Late failure",
-            "last-attempt": "Late failure, last attempt",
-            "false-dead": "False “dead”",
-            "crash-loop": "Crash loop",
-            "failure-then-crashes": "Failure, then crashes",
-            "forgotten-id": "Forgotten ID",
-            "dead-id": "Dead ID",
-            "conflicting-payload": "Conflicting payload",
-            "shared-record": "Shared record",
-            "overtaking": "Overtaking",
-        },
-        label="Failure",
-    )
-    queue: str = queue_setting("The hardened queue fixes all of these except overtaking.")
-
-
-def run_failure_mode(settings: FailureModeSettings, recorder: Recorder) -> None:
-    # With this policy, both queues deliver a job at the same times and count its attempts in the same way.
-    policy = Policy(cooldown_after=None, shared_attempt_limit=True)
-    queue = make_queue(recorder, settings.queue, max_attempts=outcomes.MAX_ATTEMPTS, policy=policy)
-    queue.enqueue("send-receipt", programs.ORDER)
-    clock, mailer = recorder.clock, Mailer(recorder)
-    match settings.mode:
-        case "late-ack":
-            recorder.play(programs.late_ack, queue, clock, mailer)
-        case "late-fail":
-            recorder.play(programs.late_failure, queue, clock, mailer)
-        case "last-attempt":
-            recorder.play(programs.late_failure_on_last_attempt, queue, clock, mailer)
-        case "false-dead":
-            recorder.play(programs.false_dead_letter, queue, clock, mailer)
-        case "crash-loop":
-            recorder.play(programs.crash_loop, queue, clock)
-        case "failure-then-crashes":
-            recorder.play(programs.failure_then_crashes, queue, clock)
-        case "dead-id":
-            recorder.play(programs.dead_and_queued, queue)
-        case "conflicting-payload":
-            recorder.play(programs.conflicting_payload, queue)
-        case "forgotten-id":
-            recorder.play(programs.forgotten_id, queue, mailer)
-        case "shared-record":
-            recorder.play(programs.shared_record, queue, clock, WorkerLog(recorder))
-        case "overtaking":
-            recorder.play(programs.overtaking_retry, queue, clock)
-
-
 SCENARIOS = [
     Scenario(
         name="three-deliveries",
@@ -202,24 +147,6 @@ SCENARIOS = [
         },
         controls=[Control("key")],
     ),
-    Scenario(
-        name="six-holes",
-        title="Failure modes",
-        intro=f"Ada's receipt is in the queue. A lease lasts 30 s, and a job gets {outcomes.MAX_ATTEMPTS} attempts.",
-        Params=FailureModeSettings,
-        run=run_failure_mode,
-        diagram=diagram.draw_failure_mode,
-        outcome=outcomes.judge_failure_mode,
-        caption=outcomes.describe_conflict,
-        key_steps={
-            "second-claim": nth(2, facts.Claimed),
-            "first-ack": first(facts.Acked),
-            "rejected": first(facts.StaleReportRejected),
-        },
-        controls=[Control("mode"), Control("queue")],
-        advanced=True,
-    ),
-    policies.SCENARIO,
 ]
 
 COMPARISON = Comparison(

@@ -44,13 +44,3 @@ class PaymentProvider(Service):
         name, amount = customer_name(order), f"₦{order['amount_kobo'] // 100:,}"
         self.recorder.side_effect("charge", name, amount, f"charges {name} {amount}")
         self.charges += 1
-
-
-class WorkerLog:
-    """A worker's log file."""
-
-    def __init__(self, recorder: Recorder) -> None:
-        self.recorder = recorder
-
-    def attempt(self, number: int) -> None:
-        self.recorder.note("attempt", f"reads its own job and logs “attempt {number}”", number)

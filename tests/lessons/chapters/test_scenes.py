@@ -37,13 +37,14 @@ def test_goal_ids_are_unique():
 
 @each(SCENES)
 def test_links_in_a_scene_stay_within_its_run(scene):
-    """Under "Going further", a link may also change the scenario's settings."""
+    """Under "Going further" and in a deep dive, a link may also change the scenario's settings."""
     assert play(scene).step_number(scene.step)
     for link in re.findall(rf"\]\((/{scene.scenario.chapter_slug}\b[^)#]*)\)", scene.text):
         url = urlsplit(link)
         settings = {name: value for name, value in parse_qsl(url.query) if name not in ("step", "tab", "play", "to")}
         assert url.path == f"/{scene.scenario.slug}", link
-        assert scene.advanced or scene.scenario.parse(settings) == scene.params, link
+        is_optional = scene.advanced or contents.chapter_of(scene.scenario).number is None
+        assert is_optional or scene.scenario.parse(settings) == scene.params, link
 
 
 @each([scene for scene in SCENES if scene.prediction])

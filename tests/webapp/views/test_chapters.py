@@ -17,7 +17,7 @@ def part(response, test_id):
     return page(response).select_one(f"[data-testid={test_id}]")
 
 
-@pytest.mark.parametrize("chapter", contents.chapters(), ids=lambda chapter: chapter.slug)
+@pytest.mark.parametrize("chapter", contents.chapters_and_deep_dives(), ids=lambda chapter: chapter.slug)
 def test_every_link_and_icon_in_a_chapter_exists(client, chapter):
     html = page(client.get(f"/{chapter.slug}"))
     assert {use["href"][1:] for use in html.select("use")} <= {symbol["id"] for symbol in html.select("symbol")}
@@ -159,6 +159,6 @@ def test_a_quoted_function_body_leaves_out_the_signature_and_docstring(client):
 
 
 def test_a_button_that_switches_to_a_shorter_run_links_to_a_step_that_exists(client):
-    html = page(client.get("/idempotent-consumer/policies?decision=cooldown&cooldown=no&step=last"))
-    button = next(link for link in html.select("a") if "cooldown on" in link.text)
+    html = page(client.get("/hardened-queue/cooldown?cooldown=no&step=last"))
+    button = next(link for link in html.select("a") if link.text.strip() == "Yes")
     assert client.get(button["href"]).status_code == 200

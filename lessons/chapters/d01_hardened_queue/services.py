@@ -1,0 +1,23 @@
+"""The setup that the scenarios about the hardened queue share."""
+
+from collections.abc import Iterable
+
+from lessons.simulation.faults import Fault
+from lessons.simulation.recorder import Recorder
+
+MAX_ATTEMPTS = 3
+
+
+def plan_crashes(recorder: Recorder, point: str, calls: Iterable[int]) -> None:
+    """Crash worker A at a fault point, each time that the number of the call (from 1) is in `calls`."""
+    recorder.faults.planned += [Fault("crash", "worker A", f"{point}-{call}" if call > 1 else point) for call in calls]
+
+
+class WorkerLog:
+    """A worker's log file."""
+
+    def __init__(self, recorder: Recorder) -> None:
+        self.recorder = recorder
+
+    def attempt(self, number: int) -> None:
+        self.recorder.note("attempt", f"reads its own job and logs “attempt {number}”", number)
