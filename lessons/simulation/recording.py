@@ -115,13 +115,17 @@ class Recording:
 
     @cached_property
     def stops(self) -> Sequence[int]:
-        """The numbers of the steps that playback visits, in order. A long run is sampled by time and by position."""
+        """The numbers of the steps that playback visits, in order.
+
+        A long run stops just before the clock moves, when everything at that time has happened. If its clock never
+        moves, the stops are evenly spaced.
+        """
         last = len(self.steps)
         if last <= MAX_STOPS:
             return range(1, last + 1)
         before_moves = [step.number - 1 for step in self.by_kind.get(ClockAdvanced, ())]
         by_time = before_moves[:: len(before_moves) // 40 + 1]
-        return sorted({1, last, *by_time, *range(1, last, last // 10)})
+        return sorted({1, last, *(by_time or range(1, last, last // 10))})
 
     def state_at(self, number: int) -> State:
         """Return the state after a step (0 means before the first). The caller must not modify it."""
