@@ -90,6 +90,11 @@ def queue_box(moment: Moment, name: str = "jobs", title: str = "Queue") -> Box:
     return Box(name, title, "layers", "bad" if status else "plain", status, cards=cards, empty="empty", footer=footer)
 
 
+def job_names(moment: Moment) -> dict[str, str]:
+    """Return what each job so far is for, by ID. A job of type "send-receipt" is a "receipt"."""
+    return {fact.job.id: fact.type.partition("-")[2] or fact.type for fact in moment.facts(facts.Enqueued)}
+
+
 def name_jobs(box: Box, names: Mapping[str, str]) -> Box:
     """Add what each job is for to its card, so that "job-1" becomes "job-1 receipt". `names` is keyed by job ID."""
     cards = [replace(card, label=f"{card.label} {names.get(card.label, '')}".strip()) for card in box.cards]

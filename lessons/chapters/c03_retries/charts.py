@@ -6,17 +6,18 @@ from math import ceil, inf
 
 from lessons.authoring.diagram import Figure, Path, Rect, Shape, Text
 from lessons.authoring.moment import Moment
+from lessons.chapters.c03_retries.services import PROVIDER
 from lessons.chapters.c03_retries.settings import STORM_CAP_MS
 from lessons.chapters.c03_retries.traffic import Traffic
 from lessons.reference.backoff import exponential_backoff
 from lessons.simulation import facts
 from lessons.simulation.durations import format_duration
-from lessons.simulation.narration import plural
+from lessons.simulation.narration import join_names, plural
 
 TICKS_S = (1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_200, 1_800, 3_600, 7_200)
 TICK_SPACING = 66
 CHARACTER_WIDTH = 7.5
-MIN_SPAN_MS = 8_000
+MIN_SPAN_MS = 10_000
 
 
 @dataclass(frozen=True)
@@ -57,13 +58,14 @@ def attempts_chart(moment: Moment) -> Figure:
     retries = zip(failures, requeues, strict=False)  # the last failure may have no retry
     delays = [(failed_ms, retry.run_at_ms) for failed_ms, retry in retries]
     span_ms = max(MIN_SPAN_MS, moment.now_ms, *(due_ms for _, due_ms in delays))
-    down_ms = min(moment.now_ms, moment.params.outage_ms)
+    recovery = moment.latest(facts.ServiceChanged, status="")
+    down_ms = recovery.at_ms if recovery else moment.now_ms
 
     def draw(width: float, height: float) -> list[Shape]:
         axis = TimeAxis(span_ms, 22, width - 26, height - 21)
         y = axis.y - 29
         shapes: list[Shape] = []
-        if moment.params.outage_ms:
+        if recovery or moment.state.statuses.get(PROVIDER):
             band_width = axis.x(down_ms) if down_ms else 2 * axis.left  # at 0 s, just wide enough for its label
             shapes.append(Rect(0, 0, band_width, axis.y, "bad"))
             shapes.append(Text(4, 15, "Provider down" if band_width > 104 else "Down", "bad", bold=True))
@@ -78,7 +80,8 @@ def attempts_chart(moment: Moment) -> Figure:
 
     description = plural(len(failures), "failed attempt")
     if delays:
-        description += ", with delays of " + ", ".join(format_duration(end - start) for start, end in delays)
+        description += f", with {'a delay' if len(delays) == 1 else 'delays'} of "
+        description += join_names([format_duration(end - start) for start, end in delays])
     return Figure(draw, description + (f"; sent at {format_duration(sent.at_ms)}" if sent else ""))
 
 
@@ -94,11 +97,16 @@ def _arcs(axis: TimeAxis, delays: list[tuple[int, int]], now_ms: int, y: float) 
     yield from without_overlaps(labels)
 
 
-def requests_chart(moment: Moment, traffic: Traffic) -> Figure:
-    """Chart the requests per second against the rate limit. The axes are the same for every kind of jitter."""
+def requests_chart(moment: Moment, traffic: Traffic, deadline_ms: int | None = None) -> Figure:
+    """Chart the requests per second against the rate limit, and mark the deadline if there is one.
+
+    Without a deadline, the axes are the same for every kind of jitter.
+    """
     settings, requests = moment.params, traffic.requests
     backoff = exponential_backoff(settings.base_ms, STORM_CAP_MS)
     span_s = 1 + sum(ceil(backoff(attempt) / 1_000) for attempt in range(1, settings.max_attempts))
+    if deadline_ms:  # Keep the same scale from one try to the next, unless the requests don't fit.
+        span_s = max(deadline_ms // 1_000 + 12, max(requests, default=0) + 2)
     # A much taller bar is cut off, so that the limit stays readable. Its label still gives the real count.
     top = max(settings.limit, min(settings.jobs, 5 * settings.limit))
 
@@ -121,6 +129,10 @@ def requests_chart(moment: Moment, traffic: Traffic) -> Figure:
                 labels.append(Text(x + bar_width / 2, y(count) - 4, f"{count:,}", "bad", "middle", bold=True))
         if requests[0] and axis.x(settings.base_ms) - axis.x(1_000) >= 68:  # room before the first retries
             shapes.append(Text(axis.x(1_000) + 2, 34, "← outage", "bad"))
+        if deadline_ms:
+            x = axis.x(deadline_ms + 1_000)  # after the bar of the last second that counts
+            shapes.append(Path(f"M{x} 4V{axis.y}", "delayed", dashed=True))
+            shapes.append(Text(x - 5, 34, "deadline", "delayed", "end", bold=True))
         limit_y = y(settings.limit)
         shapes.append(Path(f"M{axis.left} {limit_y}H{axis.right}", dashed=True))
         limit_label = Text(axis.x(axis.span_ms - 1_000) - 4, limit_y - 6, f"limit {settings.limit:,}/s", anchor="end")
@@ -131,8 +143,10 @@ def requests_chart(moment: Moment, traffic: Traffic) -> Figure:
         ]
         return [*shapes, *axis.draw(), *without_overlaps(labels), limit_label, *legend]
 
-    description = (
-        f"{traffic.accepted.total():,} requests accepted and {traffic.failed.total():,} failed; "
-        f"retries peak at {traffic.retry_peak:,} a second, against a limit of {settings.limit:,}"
-    )
+    description = f"{traffic.accepted.total():,} requests accepted and {traffic.failed.total():,} failed"
+    description += f"; the limit is {settings.limit:,} a second"
+    if traffic.retry_peak:
+        description += f", and retries peak at {traffic.retry_peak:,}"
+    if deadline_ms:
+        description += f"; the deadline is {format_duration(deadline_ms)}"
     return Figure(draw, description)

@@ -7,12 +7,12 @@ from lessons.authoring.diagram import Box, Card, Diagram, Layout, Wire
 from lessons.authoring.moment import Moment
 from lessons.chapters.c03_retries.charts import attempts_chart, requests_chart
 from lessons.chapters.c03_retries.services import PROVIDER
-from lessons.chapters.c03_retries.settings import SHOPS
+from lessons.chapters.c03_retries.settings import DEADLINE_MS, SHOPS
 from lessons.chapters.c03_retries.traffic import count_traffic
+from lessons.simulation import facts
 from lessons.simulation.narration import capitalize
 
 WORKER = "the worker"
-JOB_NAMES = {"job-1": "receipt", "job-2": "invoice"}
 
 OUTAGE_WIDE = Layout(
     800,
@@ -21,8 +21,8 @@ OUTAGE_WIDE = Layout(
 )
 OUTAGE_TALL = Layout(
     360,
-    556,
-    {"jobs": (0, 0, 360, 134), WORKER: (0, 178, 360, 78), PROVIDER: (0, 290, 360, 78), "chart": (0, 380, 360, 176)},
+    520,
+    {"jobs": (0, 0, 360, 134), WORKER: (0, 168, 360, 76), PROVIDER: (0, 274, 360, 76), "chart": (0, 358, 360, 162)},
 )
 STORM_WIDE = Layout(
     800,
@@ -31,35 +31,38 @@ STORM_WIDE = Layout(
 )
 STORM_TALL = Layout(
     360,
-    556,
-    {"jobs": (0, 0, 360, 150), WORKER: (0, 194, 360, 78), PROVIDER: (0, 306, 360, 250)},
+    510,
+    {"jobs": (0, 0, 360, 150), WORKER: (0, 184, 360, 76), PROVIDER: (0, 290, 360, 220)},
 )
+PUZZLE_TALL = Layout(360, 400, {"jobs": (0, 0, 360, 150), PROVIDER: (0, 160, 360, 240)})
 JITTER_WIDE = Layout(800, 310, {name: (index * 270, 0, 260, 310) for index, name in enumerate(SHOPS)})
-JITTER_TALL = Layout(360, 590, {name: (0, index * 200, 360, 190) for index, name in enumerate(SHOPS)})
+JITTER_TALL = Layout(360, 520, {name: (0, index * 176, 360, 168) for index, name in enumerate(SHOPS)})
 
 
 def draw_outage(moment: Moment) -> Diagram:
     queue = components.queue_box(moment)
     dead = [Card(job.id, "out of attempts", "bad") for job in moment.state.by_name["jobs"].dead]
-    sent = components.effects_box(moment, "Ada", "", label="{kind}")
+    names, receipt = components.job_names(moment), next(iter(moment.facts(facts.SideEffect, kind="receipt")), None)
+    customer = receipt.target if receipt else PROVIDER
+    sent = components.effects_box(moment, customer, "")
     boxes = [
-        components.name_jobs(replace(queue, cards=[*queue.cards, *dead], footer=""), JOB_NAMES),
-        components.name_jobs(components.worker_box(moment, WORKER), JOB_NAMES),
+        components.name_jobs(replace(queue, cards=[*queue.cards, *dead], footer=""), names),
+        components.name_jobs(components.worker_box(moment, WORKER), names),
         components.service_box(moment, PROVIDER, cards=sent.cards, empty="nothing sent"),
-        Box("chart", "Attempts to send Ada's receipt", "clock", figure=attempts_chart(moment)),
+        Box("chart", "Attempts to send the receipt", "clock", figure=attempts_chart(moment)),
     ]
-    send = replace(components.effect_wire(moment, WORKER, "Ada", "send", PROVIDER), target=PROVIDER)
+    send = replace(components.effect_wire(moment, WORKER, customer, "send", PROVIDER), target=PROVIDER)
     return Diagram(OUTAGE_WIDE, OUTAGE_TALL, boxes, [*components.worker_wires(moment, WORKER), send])
 
 
-def draw_storm(moment: Moment) -> Diagram:
+def draw_storm(moment: Moment, deadline_ms: int | None = None) -> Diagram:
     counts, traffic = moment.state.by_name["jobs"].counts, count_traffic(moment)
     lanes = [
         Card("ready", f"{counts['waiting']:,}", "waiting" if counts["waiting"] else "plain"),
         Card("delayed", f"{counts['delayed']:,}", "delayed" if counts["delayed"] else "plain"),
-        Card("dead-lettered", f"{counts['dead']:,}", "bad" if counts["dead"] else "plain"),
+        Card("given up", f"{counts['dead']:,}", "bad" if counts["dead"] else "plain"),
     ]
-    provider = components.service_box(moment, PROVIDER, figure=requests_chart(moment, traffic))
+    provider = components.service_box(moment, PROVIDER, figure=requests_chart(moment, traffic, deadline_ms))
     boxes = [
         Box("jobs", "Queue", "layers", cards=lanes),
         replace(components.worker_box(moment, WORKER), empty="waiting for retries" if counts["delayed"] else "idle"),
@@ -72,18 +75,22 @@ def draw_storm(moment: Moment) -> Diagram:
     return Diagram(STORM_WIDE, STORM_TALL, boxes, wires)
 
 
+def draw_puzzle(moment: Moment) -> Diagram:
+    return replace(draw_storm(moment, DEADLINE_MS), tall=PUZZLE_TALL)
+
+
 def draw_jitter(moment: Moment) -> Diagram:
     return Diagram(JITTER_WIDE, JITTER_TALL, [_shop_box(moment, name) for name in SHOPS])
 
 
 def _shop_box(moment: Moment, name: str) -> Box:
     traffic = count_traffic(moment, f"the {name} worker")
-    sent, jobs = traffic.accepted.total(), moment.params.jobs
+    sent, jobs = traffic.accepted.total(), moment.state.by_name[name].enqueued
     return Box(
         name,
         capitalize(name.replace("-", " ")),
         "mail",
-        "bad" if moment.state.by_name[name].dead else "good" if sent == jobs else "plain",
+        "bad" if moment.state.by_name[name].dead else "good" if 0 < sent == jobs else "plain",
         badge=f"{sent}/{jobs} sent",
         figure=requests_chart(moment, traffic),
     )

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from lessons.authoring.moment import Moment
 from lessons.authoring.outcome import Outcome, expect_count
-from lessons.chapters.c03_retries.settings import SHOPS
+from lessons.chapters.c03_retries.settings import DEADLINE_MS, SHOPS
 from lessons.chapters.c03_retries.traffic import count_traffic
 from lessons.simulation import facts
 from lessons.simulation.durations import format_duration
@@ -13,24 +13,25 @@ from lessons.simulation.recording import Step
 
 
 def judge_outage(moment: Moment) -> Outcome:
-    """Expect Ada's receipt to outlast the outage."""
+    """Expect the receipt to outlast the outage."""
     receipts = moment.steps(facts.SideEffect, kind="receipt")
     failure, recovered = moment.latest(facts.CallFailed), moment.latest(facts.ServiceChanged, status="")
     dead = moment.latest(facts.DeadLettered, job=failure.job) if failure else None
     if len(receipts) > 1:
-        summary = f"Ada got her receipt {times(len(receipts))}."
+        summary = f"A receipt was sent {times(len(receipts))}."
     elif receipts:
         attempts = len(moment.steps(facts.Claimed, job=receipts[0].job))
-        summary = f"Ada got her receipt at {format_duration(receipts[0].at_ms)}"
+        summary = f"The receipt was sent at {format_duration(receipts[0].at_ms)}"
         summary += f", on attempt {attempts}." if attempts else "."
         summary += f" The provider had recovered at {format_duration(recovered.at_ms)}." if recovered else ""
     elif dead:
+        attempts = len(moment.steps(facts.Claimed, job=dead.job))
         summary = (
-            f"Ada never got her receipt. The job was dead-lettered at {format_duration(dead.at_ms)}, "
-            f"and the outage lasts {format_duration(moment.params.outage_ms)}."
+            f"The receipt was never sent. The queue gave up at {format_duration(dead.at_ms)}, after "
+            f"{plural(attempts, 'attempt')}{'' if recovered else ', with the provider still down'}."
         )
     else:
-        summary = "Ada never got her receipt." if moment.finished else "Ada is still waiting for her receipt."
+        summary = "The receipt was never sent." if moment.finished else "The receipt hasn't been sent yet."
     return expect_count(moment, "receipt", len(receipts), 1, summary, [failure, recovered, *receipts, dead])
 
 
@@ -41,39 +42,68 @@ def judge_retry_after(moment: Moment) -> Outcome:
     if not releases or len(receipts) != 1:
         return outcome
     summary = (
-        f"Ada got her receipt at {format_duration(receipts[0].at_ms)}, after "
+        f"The receipt was sent at {format_duration(receipts[0].at_ms)}, after "
         f"{plural(len(moment.steps(facts.CallFailed)), 'failed request')}. Waiting didn't use up an attempt."
     )
     return replace(outcome, summary=summary, evidence=(*releases, *outcome.evidence))
 
 
 def judge_storm(moment: Moment) -> Outcome:
-    """Expect every receipt to be sent."""
-    traffic, jobs = count_traffic(moment), moment.params.jobs
-    sent = traffic.accepted.total()
-    summary = "Every receipt was sent." if sent == jobs else f"{jobs - sent:,} of {jobs:,} receipts were never sent."
-    if sent > jobs:
-        summary = f"The provider sent {sent:,} receipts for {plural(jobs, 'order')}."
-    if traffic.retry_peak:
-        summary += f" Retries peaked at {traffic.retry_peak:,} a second, against a limit of {moment.params.limit:,}."
-    outcome = expect_count(moment, "receipt", sent, jobs, summary, _follow_last_job(moment))
-    if (dead := moment.state.by_name["jobs"].dead) and sent + len(dead) <= jobs:
-        return replace(outcome, status="bad", label=f"{plural(len(dead), 'receipt')} never sent")
-    return outcome
+    """Expect one receipt for each job."""
+    queue, receipts = moment.state.by_name["jobs"], moment.facts(facts.SideEffect)
+    jobs, sent = queue.enqueued, len({receipt.key for receipt in receipts})
+    evidence = _follow_last_job(moment)
+    if len(receipts) > sent:
+        summary = f"The provider sent {len(receipts):,} receipts for {plural(sent, 'order')}."
+        return Outcome("bad", plural(len(receipts) - sent, "duplicate"), summary, evidence)
+    if sent < jobs:
+        summary = f"{jobs - sent:,} of {plural(jobs, 'receipt')} {'was' if jobs - sent == 1 else 'were'} never sent."
+    elif last := moment.latest(facts.SideEffect):
+        summary = f"Every receipt was sent by {format_duration(last.at_ms)}."
+    else:
+        summary = "No receipt was enqueued or sent."
+    if peak := count_traffic(moment).retry_peak:
+        summary += f" Retries peaked at {peak:,} a second."
+    if queue.dead:
+        return Outcome("bad", f"{plural(len(queue.dead), 'receipt')} never sent", summary, evidence)
+    return expect_count(moment, "receipt", sent, jobs or 1, summary, evidence)
+
+
+def judge_puzzle(moment: Moment) -> Outcome:
+    """Expect one receipt for each job, by the deadline."""
+    outcome = judge_storm(moment)
+    late = [step for step in moment.steps(facts.SideEffect) if step.at_ms > DEADLINE_MS]
+    if outcome.status == "bad" or not late:
+        return outcome
+    summary = (
+        f"{plural(len(late), 'receipt')} missed the {format_duration(DEADLINE_MS)} deadline. "
+        f"The last one was sent at {format_duration(late[-1].at_ms)}."
+    )
+    return Outcome("bad", f"{plural(len(late), 'receipt')} late", summary, outcome.evidence)
 
 
 def judge_jitter(moment: Moment) -> Outcome:
     """Expect both shops that use jitter to send every receipt."""
-    none, equal, full = (count_traffic(moment, f"the {name} worker") for name in SHOPS)
-    summary = (
-        f"Retries peaked at {none.retry_peak:,} a second without jitter, {equal.retry_peak:,} with equal jitter "
-        f"and {full.retry_peak:,} with full jitter."
-    )
-    sent = [traffic.accepted.total() for traffic in (none, equal, full)]
-    label = f"{sent[0]:,}, {sent[1]:,} and {sent[2]:,} sent"
+    none, equal, full = (count_traffic(moment, f"the {name} worker").accepted.total() for name in SHOPS)
+    jobs = moment.state.by_name["full-jitter"].enqueued
+    is_good = 0 < jobs == equal == full
+    if is_good and none == jobs:
+        summary = "Every receipt was sent, with or without jitter."
+    elif is_good:
+        summary = f"With either kind of jitter, every receipt was sent. Without jitter, {none:,} of {jobs:,} were."
+    else:
+        summary = (
+            f"Of {plural(jobs, 'receipt')}, the shops sent {none:,} without jitter, {equal:,} with equal jitter "
+            f"and {full:,} with full jitter."
+        )
+    label = f"{none:,}, {equal:,} and {full:,} sent"
     if not moment.finished:
         return Outcome("pending", label, summary)
-    return Outcome("good" if set(sent[1:]) == {moment.params.jobs} else "bad", label, summary, _follow_last_job(moment))
+    if is_good:
+        return Outcome(
+            "good", "All sent" if none == jobs else "All sent with jitter", summary, _follow_last_job(moment)
+        )
+    return Outcome("bad", label, summary, _follow_last_job(moment))
 
 
 def _follow_last_job(moment: Moment) -> tuple[Step, ...]:
@@ -86,15 +116,19 @@ def _follow_last_job(moment: Moment) -> tuple[Step, ...]:
 
 def describe_storm(moment: Moment) -> str | None:
     """Sum up a second's requests at the empty poll that ends it. Playback stops at those polls."""
+    if isinstance(moment.fact, facts.DeadLettered) and len(moment.steps(facts.DeadLettered)) == 1:
+        return f"The first receipt runs out of attempts, so the queue gives up on {moment.fact.job.id}."
     if not isinstance(moment.fact, facts.PolledEmpty):
         return None
     traffic, second = count_traffic(moment), moment.now_ms // 1_000
     accepted, failed = traffic.accepted[second], traffic.failed[second]
+    if not accepted and not failed:
+        return "No retry is due yet, so the provider is idle."
     if not failed:
-        return f"The provider got {plural(accepted, 'request')}, which is within its limit." if accepted else None
+        return f"The provider gets {plural(accepted, 'request')} and rejects none."
     if not accepted:
-        return f"The provider is down, so {plural(failed, 'receipt')} will have to be retried."
-    return f"The provider got {accepted + failed:,} requests at once and rejected {failed:,} of them."
+        return f"The provider is down, and rejects {plural(failed, 'request')}."
+    return f"The provider gets {accepted + failed:,} requests at once, accepts {accepted:,} and rejects {failed:,}."
 
 
 def describe_jitter(moment: Moment) -> str | None:

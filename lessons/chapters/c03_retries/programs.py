@@ -83,7 +83,8 @@ def send_ready_receipts(queue, mailer):
     while job := queue.claim():
         try:
             mailer.send_receipt(job.payload)
-        except ConnectionError as error:  # 503: down, or 429: over the rate limit
-            queue.fail(job.token, str(error))  # the backoff decides when to retry
+        except ConnectionError as error:
+            # The queue delays the job, or gives up.
+            queue.fail(job.token, str(error))
         else:
             queue.ack(job.token)

@@ -10,54 +10,44 @@ def time_of_receipt_ms(run: Run) -> int | None:
     return sent.at_ms if sent else None
 
 
-def share_sent(run: Run) -> str:
-    sent = len(run.end.steps(facts.SideEffect))
-    return "all" if sent == run.params.jobs else "most" if sent >= run.params.jobs / 2 else "under half"
-
-
 QUESTIONS = [
     Question(
         name="when-the-receipt-goes-out",
-        prompt="Three attempts have failed, at 0, 1 and 3 s. The provider recovers at 5 s. When is the receipt sent?",
+        prompt=(
+            "The retry delay doubles each time. Attempts have failed at 0, 1 and 3 s, and the provider will recover "
+            "at 5 s. When is the receipt sent?"
+        ),
         scenario="outage",
-        ask_at="third-retry",
+        ask_at="third-failure",
         reveal_at="receipt",
         answer=time_of_receipt_ms,
         choices=[
             Answer(5_000, "At 5 s", "Nothing tells the queue that the provider is back."),
-            Answer(
-                6_000,
-                "At 6 s",
-                "The worker polls every second, but the queue hides the job until its delay ends.",
-            ),
             Answer(7_000, "At 7 s", "The queue only goes by the clock, so it waits the full 4 s."),
+            Answer(9_000, "At 9 s", "The 4 s delay counts from the failure at 3 s, not from the recovery."),
         ],
     ),
     Question(
         name="receipts-after-a-storm",
         prompt=(
-            "The provider is back and accepts 20 requests a second. Each of the 100 receipts has two attempts left, "
-            "after delays of 10 s and 20 s. How many get sent?"
+            "100 receipts have failed. The provider is back, and accepts 20 requests a second. Each receipt has two "
+            "attempts left, after delays of 10 s and 20 s. How many get sent?"
         ),
         scenario="crowd",
         ask_at="recovery",
         reveal_at="third-wave",
-        answer=share_sent,
+        answer=lambda run: len(run.end.steps(facts.SideEffect)),
         choices=[
+            Answer(40, "About 40", "The jobs retry at the same moment, so only 20 get through each time."),
             Answer(
-                "all",
-                "All of them",
-                "30 s would be enough if the retries were spread out, but they all have the same delay.",
-            ),
-            Answer(
-                "most",
-                "Most of them",
+                80,
+                "About 80",
                 "Backoff spreads out one job's attempts. It doesn't separate jobs that failed together.",
             ),
             Answer(
-                "under half",
-                "Fewer than half",
-                "The jobs retry at the same moment, so only 20 get through each time.",
+                100,
+                "All 100",
+                "30 s would be enough if the retries were spread out, but they all have the same delay.",
             ),
         ],
     ),

@@ -11,6 +11,7 @@ from lessons.chapters.c03_retries.settings import (
     JitterSettings,
     LongOutageSettings,
     OutageSettings,
+    PuzzleSettings,
     RetryAfterSettings,
     StormSettings,
     make_backoff,
@@ -39,7 +40,7 @@ def run_retry_after(settings: RetryAfterSettings, recorder: Recorder) -> None:
     recorder.play(programs.retry_after, queue, recorder.clock, mailer, settings.use_header)
 
 
-def run_storm(settings: StormSettings, recorder: Recorder) -> None:
+def run_storm(settings: StormSettings | PuzzleSettings, recorder: Recorder) -> None:
     backoff = make_backoff(settings.jitter, settings.base_ms, STORM_CAP_MS, settings.seed)
     queue = make_queue(recorder, settings.queue, max_attempts=settings.max_attempts, backoff=backoff)
     mailer = RateLimitedMailer(recorder, settings.limit)
@@ -75,6 +76,7 @@ OUTAGE_STEPS = {
     "invoice": first(facts.SideEffect, kind="invoice"),
     "second-attempt": first(facts.Claimed, attempt=2),
     "second-retry": nth(2, facts.RetryScheduled),
+    "third-failure": nth(3, facts.CallFailed),
     "third-retry": nth(3, facts.RetryScheduled),
     "recovery": first(facts.ServiceChanged, status=""),
     "receipt": first(facts.SideEffect, kind="receipt"),
@@ -85,13 +87,13 @@ SCENARIOS = [
     Scenario(
         name="outage",
         title="Short outage",
-        intro="Ada has paid, and her order needs a receipt and an invoice.",
+        intro="Ada's order needs a receipt and an invoice, but the mail provider is down.",
         Params=OutageSettings,
         run=run_outage,
         diagram=diagram.draw_outage,
         outcome=outcomes.judge_outage,
         key_steps=OUTAGE_STEPS,
-        controls=[Control("outage", ["2s", "5s", "12s", "1m"]), Control("jitter")],
+        controls=[Control("outage", ["2s", "5s", "12s", "1m"])],
     ),
     Scenario(
         name="long-outage",
@@ -106,7 +108,7 @@ SCENARIOS = [
     ),
     Scenario(
         name="crowd",
-        title="Retry storm",
+        title="Many jobs at once",
         intro="The mail provider is down for one second, just as a batch of receipts goes out.",
         Params=StormSettings,
         run=run_storm,
@@ -114,13 +116,26 @@ SCENARIOS = [
         outcome=outcomes.judge_storm,
         caption=outcomes.describe_storm,
         key_steps={
+            "first-retry": first(facts.RetryScheduled),
             "all-failed": end_of_wave(1),
             "recovery": first(facts.ServiceChanged, status=""),
             "second-wave": end_of_wave(2),
             "third-wave": end_of_wave(3),
             "dead-letter": first(facts.DeadLettered),
         },
-        controls=[Control("jitter")],
+        step_limit=STORM_STEP_LIMIT,
+    ),
+    Scenario(
+        name="tune",
+        title="Tune the retries",
+        intro="The mail provider is down for one second, and the receipts have a deadline.",
+        Params=PuzzleSettings,
+        run=run_storm,
+        diagram=diagram.draw_puzzle,
+        outcome=outcomes.judge_puzzle,
+        caption=outcomes.describe_storm,
+        key_steps={"all-failed": end_of_wave(1), "last-wave": nth(-1, facts.PolledEmpty)},
+        controls=[Control("max_attempts", ["2", "3", "6"]), Control("base", ["1s", "5s", "30s"]), Control("jitter")],
         step_limit=STORM_STEP_LIMIT,
     ),
     Scenario(

@@ -9,6 +9,8 @@ from lessons.authoring.queue_factory import queue_setting
 from lessons.reference.backoff import Backoff, equal_jitter, exponential_backoff, full_jitter
 
 STORM_CAP_MS = 60_000
+DEADLINE_MS = 20_000
+"""The time by which the puzzle's receipts have to be sent."""
 MAX_JOBS_ON_BASIC_QUEUE = 1_000
 SHOPS = {"no-jitter": "none", "equal-jitter": "equal", "full-jitter": "full"}
 """The name of each shop in the jitter comparison, and its kind of jitter."""
@@ -86,3 +88,16 @@ class StormSettings(JitterSettings):
         if self.queue == "basic" and self.jobs > MAX_JOBS_ON_BASIC_QUEUE:
             return {"jobs": f"at most {MAX_JOBS_ON_BASIC_QUEUE:,} on the basic queue"}
         return {}
+
+
+@dataclass(frozen=True)
+class PuzzleSettings:
+    """Only the retry policy is a setting, so the puzzle can't be solved by changing the provider."""
+
+    max_attempts: int = _max_attempts(2, high=10)
+    base_ms: int = params.duration("1s", low="1s", high="1m", label="First delay", help="It doubles, up to 60 s.")
+    jitter: str = _jitter()
+    jobs: int = 100
+    limit: int = 20
+    seed: int = 1
+    queue: str = "basic"

@@ -1,5 +1,7 @@
 """The scenarios of the chapter on retries."""
 
+from itertools import product
+
 import pytest
 
 from lessons.authoring import params
@@ -53,6 +55,27 @@ def test_jobs_that_fail_together_retry_together_without_jitter():
 
     assert traffic.requests == {0: 100, 10: 100, 30: 80}
     assert traffic.accepted == {10: 20, 30: 20}
+
+
+def test_playback_of_a_storm_stops_at_whole_waves_rather_than_at_arbitrary_jobs():
+    run = play("retries/crowd")
+
+    assert {run.at(number).step.job for number in run.stops} <= {None, "job-1", run.at("dead-letter").step.job}
+
+
+def test_the_puzzle_needs_jitter_and_at_least_one_other_change():
+    scenario, [goal] = contents.scenario("retries/tune"), contents.chapter("retries").goals
+    attempts, delays, _ = (control.values for control in scenario.controls)
+
+    def is_solution(choice):
+        settings = scenario.parse(dict(zip(("max_attempts", "base", "jitter"), choice, strict=True)))
+        return goal.is_reached(scenario.play(**vars(settings)).end)
+
+    solutions = set(filter(is_solution, product(attempts, delays, ("none", "equal", "full"))))
+
+    assert solutions == {
+        (*policy, jitter) for policy in [("3", "5s"), ("6", "1s"), ("6", "5s")] for jitter in ("equal", "full")
+    }
 
 
 def test_more_jitter_lowers_the_peak_and_every_receipt_is_sent():
