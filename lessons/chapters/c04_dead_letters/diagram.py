@@ -2,10 +2,12 @@
 
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from itertools import islice
 
 from lessons.authoring import components
 from lessons.authoring.diagram import Box, Diagram, Figure, Layout, Rect, Shape, Text, Tone, Wire
 from lessons.authoring.moment import Moment
+from lessons.chapters.c04_dead_letters.outcomes import explain_dead_letter
 from lessons.simulation import facts
 from lessons.simulation.narration import plural
 
@@ -25,12 +27,22 @@ WIDE = Layout(
 )
 TALL = Layout(
     360,
-    640,
+    520,
     {
-        WORKER: (0, 0, 360, 78),
-        "jobs": (0, 122, 360, 134),
-        "dead-letters": (0, 290, 360, 184),
-        "attempts": (0, 486, 360, 154),
+        RENDERER: (0, 0, 360, 63),
+        WORKER: (0, 83, 360, 76),
+        "jobs": (0, 189, 360, 134),
+        "dead-letters": (0, 351, 360, 169),
+    },
+)
+TALL_INVOICE_ONLY = Layout(
+    360,
+    510,
+    {
+        WORKER: (0, 0, 360, 76),
+        "jobs": (0, 112, 360, 100),
+        "dead-letters": (0, 246, 360, 126),
+        "attempts": (0, 384, 360, 126),
     },
 )
 WIDE_INVOICE_ONLY = replace(WIDE, areas={**WIDE.areas, RENDERER: (594, 35, 206, 63)})
@@ -38,24 +50,25 @@ WIDE_POISON = replace(WIDE, areas={**WIDE.areas, WORKER: (400, 0, 400, 134)})
 
 
 def draw_bad_jobs(moment: Moment) -> Diagram:
-    boxes, wires = _queue_parts(moment, {"job-1": "receipt", "job-2": "invoice"})
+    boxes, wires = _queue_parts(moment)
     boxes += [_service_box(moment, MAILER, "mail", "receipt"), _service_box(moment, RENDERER, "file-text", "invoice")]
-    wires += [_service_wire(moment, MAILER, "Bola"), _service_wire(moment, RENDERER, "file store")]
+    wires += [_service_wire(moment, MAILER, "receipt"), _service_wire(moment, RENDERER, "invoice")]
     return Diagram(WIDE, TALL, boxes, wires)
 
 
 def draw_invoice(moment: Moment) -> Diagram:
-    boxes, wires = _queue_parts(moment, {"job-1": "invoice"})
+    boxes, wires = _queue_parts(moment)
     boxes.append(_service_box(moment, RENDERER, "file-text", "invoice"))
-    wires.append(_service_wire(moment, RENDERER, "file store"))
-    return Diagram(WIDE_INVOICE_ONLY, TALL, boxes, wires)
+    wires.append(_service_wire(moment, RENDERER, "invoice"))
+    return Diagram(WIDE_INVOICE_ONLY, TALL_INVOICE_ONLY, boxes, wires)
 
 
 def draw_poison(moment: Moment) -> Diagram:
-    return Diagram(WIDE_POISON, TALL, *_queue_parts(moment, {"job-1": "invoice"}))
+    return Diagram(WIDE_POISON, TALL_INVOICE_ONLY, *_queue_parts(moment))
 
 
-def _queue_parts(moment: Moment, names: Mapping[str, str]) -> tuple[list[Box], list[Wire]]:
+def _queue_parts(moment: Moment) -> tuple[list[Box], list[Wire]]:
+    names = components.job_names(moment)
     boxes = [
         replace(components.queue_box(moment), footer=""),
         components.worker_box(moment, WORKER),
@@ -72,12 +85,18 @@ def _queue_parts(moment: Moment, names: Mapping[str, str]) -> tuple[list[Box], l
 def _dead_letter_box(moment: Moment) -> Box:
     """Draw the dead letters, each with its last error and the reason why the queue gave up."""
     box = components.dead_letter_box(moment)
-    reasons = {fact.job.id: fact.reason for fact in moment.facts(facts.DeadLettered)}
     cards = [
-        replace(card, note="permanent error" if reasons[card.label] == "permanent" else "out of attempts")
+        replace(card, note="address corrected", tone="delayed")
+        if _was_edited(moment, card.label)
+        else replace(card, note=explain_dead_letter(moment, card.label))
         for card in box.cards
     ]
     return replace(box, cards=cards, tone="delayed", badge="needs attention") if cards else box
+
+
+def _was_edited(moment: Moment, job: str) -> bool:
+    edit, dead = moment.latest(facts.Noted, topic="edit", value=job), moment.latest(facts.DeadLettered, job=job)
+    return bool(edit and dead and edit.number > dead.number)
 
 
 def _service_box(moment: Moment, service: str, icon: str, kind: str) -> Box:
@@ -87,7 +106,9 @@ def _service_box(moment: Moment, service: str, icon: str, kind: str) -> Box:
     return replace(box, tone="bad") if box.badge == "broken" else box
 
 
-def _service_wire(moment: Moment, service: str, target: str) -> Wire:
+def _service_wire(moment: Moment, service: str, kind: str) -> Wire:
+    fact = moment.fact
+    target = fact.target if isinstance(fact, facts.SideEffect) and fact.kind == kind else service
     return replace(components.effect_wire(moment, WORKER, target, service=service), target=service)
 
 
@@ -96,20 +117,20 @@ def _attempt_tones(moment: Moment, job: str) -> list[Tone]:
     replay = moment.latest(facts.Replayed, job=job)
     claims = [step for step in moment.steps(facts.Claimed, job=job) if not replay or step.number > replay.number]
     tones: list[Tone] = ["bad" for _ in claims]
-    if moment.latest(facts.Acked, job=job):
+    if tones and moment.latest(facts.Acked, job=job):
         tones[-1] = "good"
-    elif (WORKER, facts.Job("jobs", job)) in moment.state.held and WORKER not in moment.state.crashed:
+    elif tones and (WORKER, facts.Job("jobs", job)) in moment.state.held and WORKER not in moment.state.crashed:
         tones[-1] = "held"
     return tones
 
 
 def _attempt_counters(moment: Moment, names: Mapping[str, str]) -> Figure:
-    """Draw a row of slots for each job, one for each allowed attempt, and fill in those that it has used."""
+    """Draw a row for each of the first two jobs, with a slot for each allowed attempt, and fill in the used ones."""
     limit = moment.params.max_attempts
     rows = {f"{job} {name}": _attempt_tones(moment, job) for job, name in names.items()}
 
     def draw_rows(width: float) -> Iterator[Shape]:
-        for row, (label, tones) in enumerate(rows.items()):
+        for row, (label, tones) in enumerate(islice(rows.items(), 2)):
             y, slots = row * 52, max(limit, len(tones))
             slot_width = width / slots
             yield Text(0, y + 14, label, bold=True)
@@ -126,4 +147,4 @@ def _attempt_counters(moment: Moment, names: Mapping[str, str]) -> Figure:
                 yield Text(width - 4, y + 68, "over the limit", "bad", "end", bold=True)
 
     description = "; ".join(f"{label} has used {len(tones)} of {limit}" for label, tones in rows.items())
-    return Figure(lambda width, height: list(draw_rows(width)), description)
+    return Figure(lambda width, height: list(draw_rows(width)), description or "no jobs yet")

@@ -2,31 +2,45 @@
 
 from dataclasses import replace
 
+from lessons.authoring import components
 from lessons.authoring.moment import Moment
-from lessons.authoring.outcome import Outcome, Status, expect_count
+from lessons.authoring.outcome import Outcome, expect_count
 from lessons.simulation import facts
 from lessons.simulation.durations import format_duration
-from lessons.simulation.narration import join_names, plural, times
+from lessons.simulation.narration import capitalize, join_names, plural, times
+
+
+def explain_dead_letter(moment: Moment, job: str) -> str:
+    """Return why the queue last gave up on a job, such as "permanent error" or "4 failed attempts"."""
+    fact = moment.facts(facts.DeadLettered, job=job)[-1]
+    if fact.reason == "permanent":
+        return "permanent error"
+    return plural(fact.attempt, "expired lease" if fact.reason == "lease expired" else "failed attempt")
 
 
 def judge_bad_jobs(moment: Moment) -> Outcome:
-    """Expect both jobs to be completed."""
-    queue, effects = moment.state.by_name["jobs"], moment.steps(facts.SideEffect)
+    """Expect each job's work to be done once."""
+    names, effects = components.job_names(moment), moment.steps(facts.SideEffect)
+    done, dead = {step.job for step in effects} & names.keys(), moment.state.by_name["jobs"].dead
+    if repeated := [fact for fact in moment.facts(facts.SideEffect) if fact.count > 1]:
+        fact = repeated[-1]
+        summary = f"The worker produced the {fact.kind} for order {fact.key} {times(fact.count)}."
+        return expect_count(moment, fact.kind, fact.count, 1, summary, effects)
+    if dead:
+        letters = [f"the {names.get(job.id, 'job')} ({explain_dead_letter(moment, job.id)})" for job in dead]
+        has_tried = moment.steps(facts.Replayed) or moment.steps(facts.Noted) or moment.steps(facts.ServiceChanged)
+        summary = f"The queue {'still ' if has_tried else ''}has {plural(len(dead), 'dead letter')}: "
+        summary += f"{join_names(letters)}."
+        evidence = moment.steps(facts.DeadLettered)[-len(dead) :]
+        return Outcome("bad" if moment.finished else "pending", plural(len(dead), "dead letter"), summary, (*evidence,))
     receipts, invoices = (len(moment.steps(facts.SideEffect, kind=kind)) for kind in ("receipt", "invoice"))
-    replay = "After the replay, the" if moment.steps(facts.Replayed) else "The"
-    if queue.dead:
-        counts = join_names([f"{job.id} after {plural(job.attempts, 'attempt')}" for job in queue.dead])
-        summary = f"{replay} queue has {plural(len(queue.dead), 'dead letter')}: {counts}."
-        evidence = moment.steps(facts.DeadLettered)[-len(queue.dead) :]
-    else:
-        summary = f"{replay} worker sent {plural(receipts, 'receipt')} and rendered {plural(invoices, 'invoice')}."
-        evidence = [*moment.steps(facts.ServiceChanged), *effects]
-    if max(receipts, invoices) > 1:
-        return expect_count(
-            moment, "receipt" if receipts > 1 else "invoice", max(receipts, invoices), 1, summary, effects
-        )
-    outcome = expect_count(moment, "job", receipts + invoices, 2, summary, evidence)
-    return replace(outcome, label=f"{receipts + invoices} of 2 jobs done")
+    summary = "After the replay, the" if moment.steps(facts.Replayed) else "The"
+    summary += f" worker sent {plural(receipts, 'receipt')} and rendered {plural(invoices, 'invoice')}."
+    evidence = [*moment.steps(facts.Noted, topic="edit"), *moment.steps(facts.ServiceChanged), *effects]
+    outcome = expect_count(moment, "job", len(done), len(names) or 1, summary, evidence)
+    if outcome.status == "good":
+        return replace(outcome, label=f"{plural(len(done), 'job')} done")
+    return replace(outcome, label=f"{len(done)} of {plural(len(names), 'job')} done" if names else "No jobs")
 
 
 def judge_invoice(moment: Moment) -> Outcome:
@@ -48,30 +62,32 @@ def judge_invoice(moment: Moment) -> Outcome:
 
 
 def judge_poison(moment: Moment) -> Outcome:
-    """Expect the queue to dead-letter the job within its attempt limit."""
-    claims, dead = moment.steps(facts.Claimed), moment.latest(facts.DeadLettered)
-    limit, count = moment.params.max_attempts, len(moment.steps(facts.Crashed))
-    status: Status = "bad" if len(claims) > limit else "good" if dead else "pending"
-    crashes = f"The job caused {count} {'crash' if count == 1 else 'crashes'}"
-    if dead:
-        summary = f"{crashes}, and the queue dead-lettered it at {format_duration(dead.at_ms)}."
-    elif moment.state.by_name["jobs"].by_id:
-        summary = f"{crashes} and is still in the queue. The attempt limit is {limit}."
-    else:
-        summary = f"The queue is empty after {plural(len(claims), 'attempt')}, with no dead letter."
-    evidence = (dead,) if dead else tuple(claims[limit : limit + 1] or claims[-1:])
-    return Outcome(status, f"{plural(len(claims), 'attempt')}, limit {limit}", summary, evidence)
+    """Expect the job to stop coming back, because it was done or dead-lettered within its attempt limit."""
+    claims, crashes, dead = moment.steps(facts.Claimed), moment.steps(facts.Crashed), moment.latest(facts.DeadLettered)
+    attempts = max((fact.attempt for fact in moment.facts(facts.Claimed)), default=0)
+    limit = moment.params.max_attempts
+    label = f"{plural(attempts, 'attempt')}, limit {limit}"
+    crashed = f"The worker crashed {times(len(crashes))}" if crashes else "The worker never crashed"
+    if dead and crashes and attempts <= limit:
+        summary = f"{crashed}, and the queue dead-lettered the job at {format_duration(dead.at_ms)}."
+        return Outcome("good", f"Stopped after {plural(attempts, 'attempt')}", summary, (dead,))
+    if not crashes and (moment.finished or moment.steps(facts.SideEffect)):
+        return judge_invoice(moment)
+    is_queued = bool(moment.state.by_name["jobs"].by_id)
+    summary = f"{crashed}, and the job is {'still' if is_queued else 'no longer'} in the queue."
+    evidence = tuple(claims[limit : limit + 1] or claims[-1:])
+    return Outcome("bad" if attempts > limit or moment.finished else "pending", label, summary, evidence)
 
 
 def describe_step(moment: Moment) -> str | None:
-    """Describe permanent errors and the operator's fixes."""
+    """Describe permanent errors, the renderer's problems and the operator's fix."""
     match fact := moment.fact:
         case facts.DeadLettered(reason="permanent"):
             return f"The handler raises a permanent error, so the queue dead-letters {fact.job.id} without a retry."
         case facts.CallFailed() if moment.state.statuses.get(fact.service) == "broken":
-            return "The PDF renderer crashes on the invoice template for order 1003."
-        case facts.Replayed(type="send-receipt") if moment.params.replay == "fixed":
-            return f"The operator corrects Bola's address and replays {fact.job.id}."
-        case facts.ServiceChanged() if moment.at(moment.number - 1).state.statuses[fact.service] == "broken":
+            return f"{capitalize(fact.actor)} tries to {fact.action}, but its template crashes the PDF renderer."
+        case facts.Crashed(job=facts.Job(id=job)):
+            return f"{capitalize(fact.actor)} runs out of memory on {job}, and is killed."
+        case facts.ServiceChanged() if moment.at(moment.number - 1).state.statuses.get(fact.service) == "broken":
             return "The operator deploys a fix for the invoice template."
     return None

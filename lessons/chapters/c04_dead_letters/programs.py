@@ -1,57 +1,57 @@
 """The programs that the chapter on dead letters runs and shows."""
 
+from functools import partial
+
 from lessons.reference.worker import PermanentJobError, Worker
-from lessons.simulation.program_helpers import crash, print, process
+from lessons.simulation.program_helpers import print, process, run
 
 
-def two_bad_jobs(queue, clock, mailer, renderer):
-    def send_receipt(job):
-        email = job.payload["email"]
-        if "@" not in email:
-            raise PermanentJobError(f'not an e-mail address: "{email}"')
-        mailer.send_receipt(job.payload)
+def send_receipt(mailer, job):
+    email = job.payload["email"]
+    if "@" not in email:
+        reason = f'not an e-mail address: "{email}"'
+        raise PermanentJobError(reason)
+    mailer.send_receipt(job.payload)
 
-    def render_invoice(job):
-        renderer.render(job.payload)  # any other exception counts as transient
 
+def render_invoice(renderer, job):
+    renderer.render(job.payload)  # may raise
+
+
+def replay_dead_letters(queue):
+    while queue.dead:
+        job = queue.dead.pop(0)
+        queue.enqueue(job.type, job.payload, job.id)
+
+
+def two_bad_jobs(queue, clock, mailer, renderer, console, operations):
     with process("checkout"):
         queue.enqueue("send-receipt", {"order_id": 1002, "email": "bola.example.com"})
         queue.enqueue("render-invoice", {"order_id": 1003})
 
-    handlers = {"send-receipt": send_receipt, "render-invoice": render_invoice}
+    handlers = {
+        "send-receipt": partial(send_receipt, mailer),
+        "render-invoice": partial(render_invoice, renderer),
+    }
     worker = Worker(queue, handlers, clock, log=print)
     run_until_empty(worker, queue, clock)
-    return worker
 
-
-def replay_without_fixing(queue, clock, mailer, renderer):
-    worker = two_bad_jobs(queue, clock, mailer, renderer)
-
-    with process("the operator"):
-        while queue.dead:
-            job = queue.dead.pop(0)
-            queue.enqueue(job.type, job.payload, job.id)
-
-    run_until_empty(worker, queue, clock)
-
-
-def fix_then_replay(queue, clock, mailer, renderer):
-    worker = two_bad_jobs(queue, clock, mailer, renderer)
-
-    with process("the operator"):
-        receipt = queue.dead.pop(0)
-        corrected = {**receipt.payload, "email": "bola@example.com"}  # fix the data
-        queue.enqueue(receipt.type, corrected, receipt.id)
-
-        renderer.deploy_fix()  # fix the code
-        invoice = queue.dead.pop(0)
-        queue.enqueue(invoice.type, invoice.payload, invoice.id)
-
-    run_until_empty(worker, queue, clock)
+    for operation in operations:
+        with process("the operator"):
+            if operation == "address":
+                console.correct_address(queue.dead, "bola@example.com")
+            elif operation == "template":
+                renderer.deploy_fix()
+            elif operation == "restart":
+                renderer.restart()
+            elif operation == "replay":
+                replay_dead_letters(queue)
+        if queue.pending:
+            run_until_empty(worker, queue, clock)
 
 
 def classify_error(queue, clock, renderer, is_permanent):
-    def render_invoice(job):
+    def handler(job):
         try:
             renderer.render(job.payload)
         except ConnectionError as error:
@@ -62,19 +62,27 @@ def classify_error(queue, clock, renderer, is_permanent):
     with process("checkout"):
         queue.enqueue("render-invoice", {"order_id": 1003})
 
-    worker = Worker(queue, {"render-invoice": render_invoice}, clock, log=print)
+    worker = Worker(queue, {"render-invoice": handler}, clock, log=print)
     run_until_empty(worker, queue, clock)
 
 
-def poison_job(queue, clock, run_for_ms):
+def work_once(queue, renderer):
+    if job := queue.claim():
+        try:
+            renderer.render(job.payload)
+        except Exception as error:
+            queue.fail(job.token, str(error))
+        else:
+            queue.ack(job.token)
+
+
+def poison_job(queue, clock, renderer, run_for_ms):
     with process("checkout"):
         queue.enqueue("render-invoice", {"order_id": 1003})
 
     while clock.now() <= run_for_ms:
-        with process("the worker"):  # restarted after every crash
-            if job := queue.claim():
-                print(f"attempt {job.attempts} at {clock.now() // 1_000}s")
-                crash("because the invoice's image doesn't fit in memory")
+        if run("the worker", work_once, queue, renderer).crashed_at:
+            print(f"the worker crashed at {clock.now() // 1_000}s")
         if not queue.pending:
             break
         clock.advance(30_000)  # the lease expires
@@ -86,7 +94,7 @@ def atomic_replay(queue, clock, renderer):
     with process("checkout"):
         job_id = queue.enqueue("render-invoice", {"order_id": 1003})
 
-    handlers = {"render-invoice": lambda job: renderer.render(job.payload)}
+    handlers = {"render-invoice": partial(render_invoice, renderer)}
     worker = Worker(queue, handlers, clock, log=print)
     run_until_empty(worker, queue, clock)
 

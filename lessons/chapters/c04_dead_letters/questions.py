@@ -17,7 +17,10 @@ def find_fate_of_job(run: Run) -> str:
 QUESTIONS = [
     Question(
         name="which-jobs-are-retried",
-        prompt="Neither job can succeed, and each is allowed four attempts. Which of them does the queue retry?",
+        prompt=(
+            "Neither job can succeed, and each is allowed four attempts. The receipt's handler raises "
+            "PermanentJobError, and the invoice's raises an ordinary exception. Which jobs does the queue retry?"
+        ),
         scenario="bad-jobs",
         ask_at="first-claim",
         reveal_at="first-retry",
@@ -56,12 +59,12 @@ QUESTIONS = [
                 "The job is dead-lettered",
                 "A dead worker reports nothing, so the queue never checks the limit.",
             ),
-            Answer("gone", "The job is lost with the worker", "A claim only hides a job. It's still in the queue."),
             Answer(
                 "queued",
                 "The job is delivered again",
                 "No failure was reported, so the queue never checked the limit.",
             ),
+            Answer("gone", "The job is lost with the worker", "A claim only hides a job. It's still in the queue."),
         ],
     ),
 ]

@@ -9,14 +9,24 @@ from lessons.authoring.moment import Moment
 from lessons.authoring.queue_factory import make_queue, queue_setting
 from lessons.authoring.scenario import Comparison, Control, Scenario, Side, first, nth
 from lessons.chapters.c04_dead_letters import diagram, outcomes, programs
-from lessons.chapters.c04_dead_letters.services import BrokenRenderer
+from lessons.chapters.c04_dead_letters.services import BrokenRenderer, Console
 from lessons.reference.backoff import exponential_backoff
 from lessons.reference.hardened_queue import Policy
 from lessons.simulation import facts
+from lessons.simulation.faults import Fault
 from lessons.simulation.recorder import Recorder
 from lessons.simulation.services import InvoiceRenderer, Mailer
 
 BACKOFF = exponential_backoff(base_ms=1_000, cap_ms=60_000)
+LEASE_MS = 30_000
+OPERATIONS = {
+    "replay": "Replay",
+    "restart": "Restart the renderer",
+    "template": "Fix the template",
+    "address": "Correct the address",
+}
+NO_OPERATIONS = "none"
+MAX_OPERATIONS = 12
 
 
 def max_attempts_setting(default: int) -> Any:
@@ -35,22 +45,44 @@ class BadJobSettings:
 
 
 def run_bad_jobs(settings: BadJobSettings, recorder: Recorder) -> None:
-    program = {
-        "no": programs.two_bad_jobs,
-        "unfixed": programs.replay_without_fixing,
-        "fixed": programs.fix_then_replay,
-    }[settings.replay]
-    queue = make_queue(recorder, max_attempts=settings.max_attempts, backoff=BACKOFF)
-    recorder.play(program, queue, recorder.clock, Mailer(recorder), BrokenRenderer(recorder))
+    operations = {"no": [], "unfixed": ["replay"], "fixed": ["address", "template", "replay"]}[settings.replay]
+    play_bad_jobs(recorder, settings.max_attempts, operations)
 
 
-def offer_replays(moment: Moment) -> list[Action]:
-    """Offer the ways to replay that this run doesn't already use."""
-    actions = [
-        Action("Fix the cause, then replay", {"replay": "fixed"}),
-        Action("Replay without a fix", {"replay": "unfixed"}),
-    ]
-    return [action for action in actions if action.changes["replay"] != moment.params.replay]
+def play_bad_jobs(recorder: Recorder, max_attempts: int, operations: list[str]) -> None:
+    queue = make_queue(recorder, max_attempts=max_attempts, backoff=BACKOFF)
+    services = Mailer(recorder), BrokenRenderer(recorder), Console(recorder)
+    recorder.play(programs.two_bad_jobs, queue, recorder.clock, *services, operations)
+
+
+@dataclass(frozen=True)
+class OperatorSettings:
+    max_attempts: int = max_attempts_setting(2)  # few, so that a failed replay is quick to watch
+    ops: str = params.text(
+        NO_OPERATIONS, max_length=200, label="Actions so far", help=f"Separated by spaces: {', '.join(OPERATIONS)}."
+    )
+
+    @property
+    def operations(self) -> list[str]:
+        return [] if self.ops == NO_OPERATIONS else self.ops.split()
+
+    def conflicts(self) -> dict[str, str]:
+        if len(self.operations) > MAX_OPERATIONS or not OPERATIONS.keys() >= set(self.operations):
+            return {"ops": f"at most {MAX_OPERATIONS} actions separated by spaces ({', '.join(OPERATIONS)})"}
+        return {}
+
+
+def run_operator(settings: OperatorSettings, recorder: Recorder) -> None:
+    play_bad_jobs(recorder, settings.max_attempts, settings.operations)
+
+
+def offer_operations(moment: Moment) -> list[Action]:
+    """Return the operator's buttons. Each one continues the run with one more operation."""
+    operations = moment.params.operations
+    is_solved = moment.finished and not moment.state.by_name["jobs"].dead
+    if operations and (is_solved or len(operations) == MAX_OPERATIONS):
+        return [Action("Start over", {"ops": NO_OPERATIONS}, restart=True)]
+    return [Action(label, {"ops": " ".join([*operations, name])}) for name, label in OPERATIONS.items()]
 
 
 @dataclass(frozen=True)
@@ -77,12 +109,18 @@ class PoisonSettings:
     cooldown: bool = params.flag(
         False, label="Cooldown", help="The hardened queue delays a job once two of its leases have expired."
     )
+    crashes: bool = params.flag(True, label="Out of memory", help="Whether the invoice kills the worker every time.")
 
 
 def run_poison(settings: PoisonSettings, recorder: Recorder) -> None:
     policy = Policy(cooldown_after=2 if settings.cooldown else None)
-    queue = make_queue(recorder, settings.queue, max_attempts=settings.max_attempts, policy=policy)
-    recorder.play(programs.poison_job, queue, recorder.clock, settings.run_for_ms)
+    queue = make_queue(recorder, settings.queue, lease_ms=LEASE_MS, max_attempts=settings.max_attempts, policy=policy)
+    if settings.crashes:
+        deliveries = range(2, settings.run_for_ms // LEASE_MS + 2)
+        points = ["before-render", *(f"before-render-{number}" for number in deliveries)]
+        recorder.faults.planned += [Fault("crash", "the worker", point) for point in points]
+    renderer = recorder.faults.wrap(InvoiceRenderer(recorder))
+    recorder.play(programs.poison_job, recorder.faults.wrap(queue), recorder.clock, renderer, settings.run_for_ms)
 
 
 @dataclass(frozen=True)
@@ -115,7 +153,18 @@ SCENARIOS = [
         outcome=outcomes.judge_bad_jobs,
         caption=outcomes.describe_step,
         key_steps=KEY_STEPS,
-        actions=offer_replays,
+    ),
+    Scenario(
+        name="operator",
+        title="You're the operator",
+        intro="A receipt and an invoice are about to fail, and you're on call.",
+        Params=OperatorSettings,
+        run=run_operator,
+        diagram=diagram.draw_bad_jobs,
+        outcome=outcomes.judge_bad_jobs,
+        caption=outcomes.describe_step,
+        key_steps=KEY_STEPS,
+        actions=offer_operations,
     ),
     Scenario(
         name="transient",
@@ -137,8 +186,10 @@ SCENARIOS = [
         run=run_poison,
         diagram=diagram.draw_poison,
         outcome=outcomes.judge_poison,
+        caption=outcomes.describe_step,
         key_steps={
             "first-crash": first(facts.Crashed),
+            "second-expiry": nth(2, facts.LeaseExpired),
             "third-crash": nth(3, facts.Crashed),
             "fourth-claim": nth(4, facts.Claimed),
             "dead-letter": first(facts.DeadLettered),

@@ -38,6 +38,50 @@ def test_replay_continues_the_run_that_the_learner_was_watching(replay):
     assert after[: len(before)] == before
 
 
+@pytest.mark.parametrize(
+    ("ops", "left"),
+    [
+        ("replay replay", ["job-1", "job-2"]),
+        ("address template", ["job-1", "job-2"]),
+        ("address restart replay", ["job-2"]),
+        ("template replay", ["job-1"]),
+        ("template replay address replay", []),
+        ("address address template template replay replay address", []),
+    ],
+)
+def test_each_dead_letter_needs_its_own_fix_and_then_a_replay(ops, left):
+    end = play("dead-letters/operator", ops=ops).end
+
+    assert [job.id for job in end.state.by_name["jobs"].dead] == left
+    assert contents.chapter("dead-letters").goals[0].is_reached(end) == (not left)
+
+
+def test_the_operator_is_never_offered_a_button_that_would_be_rejected():
+    scenario = contents.scenario("dead-letters/operator")
+    run = scenario.play()
+    for _ in range(20):
+        run = scenario.play(**vars(scenario.parse(scenario.actions(run.end)[0].changes)))
+        assert not run.recording.truncated
+
+
+@pytest.mark.parametrize("ops", ["reboot", "replay " * 13])
+def test_unknown_or_too_many_operations_are_rejected(ops):
+    with pytest.raises(ValueError, match="ops must be"):
+        contents.scenario("dead-letters/operator").parse({"ops": ops})
+
+
+def test_the_poison_job_program_renders_the_invoice_when_nothing_crashes():
+    run = play("dead-letters/poison", crashes=False)
+
+    assert (len(run.end.steps(facts.SideEffect)), run.outcome().status) == (1, "good")
+
+
+def test_the_poison_job_kills_its_worker_for_as_long_as_the_run_lasts():
+    end = play("dead-letters/poison", run_for_ms=600_000).end
+
+    assert len(end.steps(facts.Crashed)) == len(end.steps(facts.Claimed)) == 21
+
+
 @pytest.mark.parametrize(("treat_as", "status"), [("permanent", "bad"), ("transient", "good")])
 def test_brief_outage_is_survived_only_if_it_is_treated_as_transient(treat_as, status):
     assert play("dead-letters/transient", treat_as=treat_as).outcome().status == status
