@@ -7,7 +7,7 @@ from urllib.parse import parse_qsl
 from lessons.simulation.recording import LESSONS
 
 URL = re.compile(r"(/[\w/-]+)\?([^\s)#]+)")
-VIEW_FIELDS = ("step", "to", "view", "play", "pace", "tab")
+VIEW_FIELDS = ("step", "to", "view", "play", "pace", "tab", "scene", "tried")
 
 
 def linked_settings(path: str) -> list[dict[str, str]]:
