@@ -11,9 +11,7 @@ import os
 import signal
 import sys
 import warnings
-from collections import OrderedDict, defaultdict
 from contextlib import suppress
-from dataclasses import dataclass, field
 from http.client import HTTPException
 from typing import Any
 
@@ -74,70 +72,42 @@ class HeadersTooLargeError(Exception):
     """A request's headers exceed MAX_HEADER_BYTES."""
 
 
-@dataclass
-class _ClientConnections:
-    """One client's connections, as ordered sets with the oldest first. An idle one has no complete request."""
-
-    idle: OrderedDict["Handler", None] = field(default_factory=OrderedDict)
-    busy: OrderedDict["Handler", None] = field(default_factory=OrderedDict)
-
-    def __len__(self) -> int:
-        return len(self.idle) + len(self.busy)
-
-
-class Connections:
-    """The open connections of each client. When there are too many, the client that has the most loses one.
+class Server(pywsgi.WSGIServer):
+    """A server that shares `max_connections` between its clients. When it's full, the client with the most loses one.
 
     There is no fixed limit per client, because a whole lecture hall can share one address.
     """
 
-    def __init__(self, limit: int) -> None:
-        self._limit = limit
-        self._clients: dict[Handler, str] = {}
-        self._by_client = defaultdict[str, _ClientConnections](_ClientConnections)
+    def __init__(self, *args: Any, max_connections: int, **kwargs: Any) -> None:
+        super().__init__(*args, spawn=Pool(max_connections), **kwargs)
+        self._free = int(max_connections * (1 - SPARE_CONNECTIONS))
+        self._by_client: dict[str, list[Handler]] = {}  # Oldest first.
 
-    def add(self, connection: "Handler", client: str) -> None:
-        """Count a new connection, and drop one if that exceeds the limit. It may be the new one."""
-        self._store(connection, client, is_busy=False)
-        if len(self._clients) > self._limit:
+    def add(self, connection: "Handler") -> None:
+        """Count a new connection. If there is no room, drop one, preferably an idle one. It may be the new one."""
+        self._by_client.setdefault(connection.client, []).append(connection)
+        self._free -= 1
+        if self._free < 0:
             largest = max(self._by_client.values(), key=len)
-            dropped = next(iter(largest.idle or largest.busy))
+            dropped = min(largest, key=lambda other: other.is_busy)
             self.remove(dropped)
             dropped.drop()
 
-    def update(self, connection: "Handler", is_busy: bool) -> None:
-        """Record whether a connection is serving a request, unless it has been dropped."""
-        if (client := self.remove(connection)) is not None:
-            self._store(connection, client, is_busy)
-
-    def remove(self, connection: "Handler") -> str | None:
-        """Stop counting a connection, and return its client, or None if it wasn't counted."""
-        if (client := self._clients.pop(connection, None)) is not None:
-            own = self._by_client[client]
-            own.idle.pop(connection, None)
-            own.busy.pop(connection, None)
+    def remove(self, connection: "Handler") -> None:
+        """Stop counting a connection, unless it has already been dropped."""
+        if connection in (own := self._by_client.get(connection.client, [])):
+            own.remove(connection)
+            self._free += 1
             if not own:
-                del self._by_client[client]
-        return client
+                del self._by_client[connection.client]
 
-    def _store(self, connection: "Handler", client: str, is_busy: bool) -> None:
-        self._clients[connection] = client
-        own = self._by_client[client]
-        (own.busy if is_busy else own.idle)[connection] = None
-
-
-class Server(pywsgi.WSGIServer):
-    """A server that shares `max_connections` between its clients."""
-
-    def __init__(self, *args: Any, max_connections: int, **kwargs: Any) -> None:
-        super().__init__(*args, spawn=Pool(max_connections), **kwargs)
-        self.connections = Connections(int(max_connections * (1 - SPARE_CONNECTIONS)))
+    def has_active_requests(self) -> bool:
+        return any(connection.is_busy for own in self._by_client.values() for connection in own)
 
 
 class Handler(pywsgi.WSGIHandler):
-    """A connection handler that counts active requests and doesn't log disconnects as errors."""
+    """A connection handler that limits what a client can tie up, and doesn't log disconnects as errors."""
 
-    active_requests = 0
     ignored_socket_errors = (
         *pywsgi.WSGIHandler.ignored_socket_errors,
         *(errno.ECONNABORTED, errno.EHOSTUNREACH, errno.ENETUNREACH, errno.ENOTCONN, errno.ETIMEDOUT),
@@ -147,18 +117,19 @@ class Handler(pywsgi.WSGIHandler):
     def __init__(self, connection: socket.socket, address: tuple[str, int], server: Server) -> None:
         self._reader = RequestReader(connection.makefile("rb", buffering=0))
         super().__init__(connection, address, server, self._reader)
-        self._connections = server.connections
+        self.client = network_of(address[0])
+        self.is_busy = False  # Whether it has a complete request.
         self._greenlet = gevent.getcurrent()
         self._has_large_headers = False
         self._is_dropped = False
 
     def handle(self) -> None:
         try:
-            self._connections.add(self, network_of(self.client_address[0]))
+            self.server.add(self)
             with suppress(OSError):
                 super().handle()
         finally:
-            self._connections.remove(self)
+            self.server.remove(self)
 
     def drop(self) -> None:
         """Close the connection, and stop its request if there is one."""
@@ -196,13 +167,11 @@ class Handler(pywsgi.WSGIHandler):
             self._reader.header_bytes_left = None
 
     def handle_one_response(self) -> None:
-        Handler.active_requests += 1
-        self._connections.update(self, is_busy=True)
+        self.is_busy = True
         try:
             super().handle_one_response()
         finally:
-            Handler.active_requests -= 1
-            self._connections.update(self, is_busy=False)
+            self.is_busy = False
         yield_to_others()  # Otherwise a client that pipelines requests could starve other connections.
 
     def finalize_headers(self) -> None:
@@ -249,12 +218,12 @@ def serve(app: Flask, host: str, port: int) -> int:
     return 0
 
 
-def _shut_down(server: pywsgi.WSGIServer, force_stop: Event) -> None:
+def _shut_down(server: Server, force_stop: Event) -> None:
     server.close()
-    if Handler.active_requests and sys.stdout.isatty():
+    if server.has_active_requests() and sys.stdout.isatty():
         print(f"Waiting up to {SHUTDOWN_GRACE_S} s for active requests. Press Ctrl+C again to stop now.", flush=True)
     with gevent.Timeout(SHUTDOWN_GRACE_S, False):
-        while Handler.active_requests and not force_stop.is_set():
+        while server.has_active_requests() and not force_stop.is_set():
             force_stop.wait(0.02)
     server.stop(timeout=0)
 
