@@ -3,9 +3,10 @@
 from lessons.authoring import components
 from lessons.authoring.diagram import Box, Card, Diagram, Layout, Tone, Wire, Zone
 from lessons.authoring.moment import Moment
-from lessons.chapters.c06_idempotent_consumer.points import EARNED, balance
-from lessons.chapters.c06_idempotent_consumer.programs import ADA, ADA_COPY, PAID
+from lessons.chapters.c06_idempotent_consumer.points import balance, earned
+from lessons.chapters.c06_idempotent_consumer.programs import ADA, ADA_COPY
 from lessons.simulation import facts
+from lessons.simulation.narration import times
 
 NAIVE, IDEMPOTENT, CONSUMER = "the naive consumer", "the idempotent consumer", "the consumer"
 PROVIDER = "the payment provider"
@@ -14,7 +15,7 @@ BOTH_WIDE = Layout(
     800,
     282,
     {
-        "jobs": (0, 0, 164, 282),
+        "jobs": (0, 26, 164, 222),
         NAIVE: (196, 26, 214, 62),
         IDEMPOTENT: (196, 186, 214, 62),
         "Ada": (636, 0, 156, 114),
@@ -25,15 +26,15 @@ BOTH_WIDE = Layout(
 )
 BOTH_TALL = Layout(
     360,
-    636,
+    530,
     {
-        "jobs": (60, 0, 240, 176),
-        NAIVE: (0, 200, 170, 62),
-        IDEMPOTENT: (144, 272, 216, 62),
-        "Ada": (0, 392, 152, 114),
-        "transaction": (158, 360, 202, 276),
-        "processed": (163, 392, 192, 114),
-        "copy": (163, 514, 192, 114),
+        "jobs": (40, 0, 280, 100),
+        NAIVE: (0, 120, 170, 62),
+        IDEMPOTENT: (144, 192, 216, 62),
+        "Ada": (0, 306, 152, 114),
+        "transaction": (158, 276, 202, 254),
+        "processed": (163, 306, 192, 96),
+        "copy": (163, 410, 192, 114),
     },
 )
 
@@ -52,7 +53,7 @@ def draw_both_consumers(moment: Moment) -> Diagram:
     wires = [
         Wire("jobs", NAIVE, tone=arriving),
         Wire("jobs", IDEMPOTENT, tone=arriving),
-        Wire(NAIVE, "Ada", f"+{EARNED}", "active" if moment.fact.actor == NAIVE else "plain"),
+        Wire(NAIVE, "Ada", "credit", "active" if moment.fact.actor == NAIVE else "plain"),
         Wire(IDEMPOTENT, "transaction", tone="active" if moment.fact.actor == IDEMPOTENT else "plain"),
     ]
     return Diagram(BOTH_WIDE, BOTH_TALL, boxes, wires, [_transaction_zone(moment)])
@@ -100,13 +101,10 @@ def draw_crash(moment: Moment) -> Diagram:
         Wire(CONSUMER, "processed", "record", "active" if written == "processed_messages" else "plain", id="record"),
         Wire(CONSUMER, "Ada", "credit", "active" if written == "loyalty" else "plain", id="credit"),
     ]
-    if moment.params.writes == "together":
+    if facts.TransactionBegun in moment.recording.by_kind:  # Draw the boundary before the transaction begins, too.
         zones = [_transaction_zone(moment)]
     else:
-        order = ["record-commit", "credit-commit"]
-        if moment.params.writes == "points-first":
-            order.reverse()
-        zones = [Zone(id, f"Transaction {number}") for number, id in enumerate(order, start=1)]
+        zones = [Zone("record-commit", "One commit"), Zone("credit-commit", "Another commit")]
     return Diagram(CRASH_WIDE, CRASH_TALL, boxes, wires, zones)
 
 
@@ -117,12 +115,12 @@ PAYMENT_WIDE = Layout(
 )
 PAYMENT_TALL = Layout(
     360,
-    560,
+    520,
     {
-        "jobs": (40, 0, 280, 128),
-        CONSUMER: (40, 180, 280, 80),
-        PROVIDER: (40, 300, 280, 116),
-        "Ada": (40, 444, 280, 116),
+        "jobs": (40, 0, 280, 122),
+        CONSUMER: (40, 164, 280, 78),
+        PROVIDER: (40, 276, 280, 112),
+        "Ada": (40, 408, 280, 112),
     },
 )
 
@@ -148,14 +146,14 @@ def draw_payment(moment: Moment) -> Diagram:
 
 
 def _deliveries_box(moment: Moment) -> Box:
-    """Draw the one message, and its three most recent deliveries."""
-    cards = [
-        Card(f"#{note.value}", "original", "waiting", fresh=note is moment.fact)
-        if note.value == 1
-        else Card(f"#{note.value}", "duplicate", "delayed", fresh=note is moment.fact)
-        for note in moment.facts(facts.Noted, topic="delivery")[-3:]
-    ]
-    return Box("jobs", "Deliveries", "layers", cards=[Card(PAID.message_id, heading=True), *cards])
+    """Draw the message that was delivered most recently."""
+    notes = moment.facts(facts.Noted, topic="delivery")
+    ids = [note.value[0] for note in notes if isinstance(note.value, tuple)]
+    if not ids:
+        return Box("jobs", "Queue", "layers", empty="nothing delivered")
+    count = ids.count(ids[-1])
+    card = Card(ids[-1], tone="delayed" if count > 1 else "waiting", fresh=notes[-1] is moment.fact)
+    return Box("jobs", "Queue", "layers", cards=[card], footer=f"delivered {times(count)}")
 
 
 def _last_action(moment: Moment, consumer: str) -> str:
@@ -166,19 +164,19 @@ def _last_action(moment: Moment, consumer: str) -> str:
         return "new delivery" if delivery else "idle"
     if write.fact.table == "loyalty":
         return "added the points"
-    return "ID recorded" if write.fact.count else "duplicate, skipped"
+    return "ID recorded" if write.fact.count else "ID already recorded"
 
 
 def _balance_box(moment: Moment, customer: int) -> Box:
-    points = balance(moment, customer)
-    tone: Tone = "good" if points == EARNED else "plain"
+    points, expected = balance(moment, customer), earned(moment)
+    tone: Tone = "good" if points and points == expected else "plain"
     footer = "points"
     if ("loyalty", customer) in moment.state.uncommitted.get("database", ()):
         tone, footer = "pending", "not committed yet"
-    elif points > EARNED:
-        tone, footer = "bad", f"{points - EARNED:,} extra points"
-    elif points < EARNED and moment.finished:
-        tone, footer = "bad", f"{EARNED - points} points missing"
+    elif points > expected:
+        tone, footer = "bad", f"{points - expected:,} extra points"
+    elif points < expected and moment.finished:
+        tone, footer = "bad", f"{expected - points:,} points missing"
     id = "Ada" if customer == ADA else "copy"
     return Box(id, "Ada's balance", "coins", value=f"{points:,}", value_tone=tone, footer=footer)
 
@@ -191,7 +189,8 @@ def _processed_box(moment: Moment) -> Box:
 def _transaction_zone(moment: Moment) -> Zone:
     if moment.state.uncommitted:
         return Zone("transaction", "Transaction: open", "pending")
-    if isinstance(moment.fact, facts.RolledBack):
+    rollback, claim = moment.latest(facts.RolledBack), moment.latest(facts.Claimed)
+    if rollback and not (claim and claim.number > rollback.number):
         return Zone("transaction", "Transaction: rolled back", "bad")
     if isinstance(moment.fact, facts.Committed):
         return Zone("transaction", "Transaction: committed", "good")

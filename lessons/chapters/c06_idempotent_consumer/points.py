@@ -1,13 +1,22 @@
 """Loyalty balances at a moment, and captions for the statements that change them."""
 
 from lessons.authoring.moment import Moment
-from lessons.chapters.c06_idempotent_consumer.programs import PAID
 from lessons.reference.idempotent_consumer import points_for
 from lessons.simulation import facts
 from lessons.simulation.narration import capitalize
 from lessons.simulation.recording import Step
 
-EARNED = points_for(PAID.amount_kobo)
+
+def payments(moment: Moment) -> dict[str, int]:
+    """Return the amount in kobo of each payment that has been enqueued or delivered, by message ID."""
+    enqueued = {fact.job.id: int(str(fact.payload.get("amount_kobo", 0))) for fact in moment.facts(facts.Enqueued)}
+    delivered = (note.value for note in moment.facts(facts.Noted, topic="delivery") if isinstance(note.value, tuple))
+    return enqueued | dict(delivered)
+
+
+def earned(moment: Moment) -> int:
+    """Return the points that the payments so far are worth."""
+    return sum(map(points_for, payments(moment).values()))
 
 
 def balance(moment: Moment, customer: int) -> int:
@@ -18,31 +27,36 @@ def balance(moment: Moment, customer: int) -> int:
 def credits(moment: Moment, customer: int) -> list[Step]:
     """Return the steps that added points to a customer's balance."""
     updates = moment.steps(facts.RowsWritten, table="loyalty")
-    return [step for step in updates if isinstance(step.fact, facts.RowsWritten) and step.fact.rows[0][1] == customer]
+    return [step for step in updates if any(row[1] == customer for row in getattr(step.fact, "rows", ()))]
+
+
+def processed_ids(moment: Moment) -> list[object]:
+    """Return the message IDs in processed_messages, including any that aren't committed yet."""
+    return [row[0] for row in moment.state.by_table["database", "processed_messages"].rows]
 
 
 def caption(moment: Moment) -> str | None:
     """Describe a statement in terms of balances and message IDs."""
-    actor, id = capitalize(moment.fact.actor), PAID.message_id
+    actor = capitalize(moment.fact.actor)
     pending = ", pending the commit" if moment.state.uncommitted else ""
     match moment.fact:
         case facts.RowsWritten(table="loyalty", rows=((_, customer, _),)):
             after = balance(moment, customer)
             before = balance(moment.at(moment.number - 1), customer)
             return f"{actor} adds the points. Ada's balance goes from {before:,} to {after:,}{pending}."
-        case facts.RowsWritten(count=0):
-            return f"{actor} can't insert {id}, because that ID is already recorded. It doesn't add the points."
-        case facts.RowsWritten():
+        case facts.RowsWritten(table="processed_messages", verb="insert", count=0, values=(id, *_)):
+            return f"{actor} can't insert {id}, because that ID is already recorded."
+        case facts.RowsWritten(table="processed_messages", verb="insert", values=(id, *_)):
             return f"{actor} records {id} as processed{pending}."
         case facts.Committed(wrote=True):
-            return f"{actor} commits. The message ID and the points are saved together."
+            tables = {table for table, _ in moment.at(moment.number - 1).state.uncommitted.get("database", ())}
+            return f"{actor} commits. The message ID and the points are saved together." if len(tables) == 2 else None
         case facts.Committed():
             return f"{actor} ends the transaction without changing anything."
         case facts.RolledBack():
-            return f"The database rolls back the open transaction, so the record of {id} is gone."
-        case facts.RowsRead(table="processed_messages"):
-            found = moment.state.by_table["database", "processed_messages"].rows
-            return f"{actor} looks for {id} in processed_messages and finds {'it' if found else 'nothing'}."
+            return "The database rolls back the open transaction, so none of its changes are saved."
+        case facts.RowsRead(table="processed_messages", values=(id,)):
+            return f"{actor} looks for {id} and finds {'it' if id in processed_ids(moment) else 'nothing'}."
         case facts.RowsRead(table="loyalty"):
-            return "There are no more deliveries, so both balances are final."
+            return "The program reads both balances."
     return None

@@ -1,6 +1,6 @@
 """The programs that the chapter on idempotent consumers runs and shows."""
 
-from dataclasses import replace
+from dataclasses import asdict, replace
 
 from lessons.reference.database import transaction
 from lessons.reference.idempotent_consumer import (
@@ -10,11 +10,11 @@ from lessons.reference.idempotent_consumer import (
     mark_processed,
     naive_credit,
 )
-from lessons.simulation.program_helpers import crash, print, process
+from lessons.simulation.program_helpers import print, process, run
 
 ADA, ADA_COPY = 7, 8
 PAID = OrderPaid("order-1001-paid", customer_id=ADA, amount_kobo=2_042_500)
-ORDER = {"order_id": 1001, "email": "ada@example.com"}
+ORDER = {"order_id": 1001, "email": "ada@example.com", "amount_kobo": 2_042_500}
 
 
 def deliver_to_both(db, queue, clock, deliveries):
@@ -22,83 +22,83 @@ def deliver_to_both(db, queue, clock, deliveries):
         with process("the queue"):
             message = queue.deliver(PAID)
 
-        with process("the naive consumer"):
-            naive = naive_credit(db, message)
+        naive = run("the naive consumer", naive_credit, db, message).value
 
-        with process("the idempotent consumer"):
-            message = replace(message, customer_id=ADA_COPY)  # its own balance
-            idempotent = idempotent_credit(db, message, clock.now())
+        message = replace(message, customer_id=ADA_COPY)  # a balance of its own
+        now = clock.now()
+        result = run("the idempotent consumer", idempotent_credit, db, message, now)
 
-        print(f"delivery {delivery}: naive {naive}, idempotent {idempotent}")
+        print(f"delivery {delivery}: naive {naive}, idempotent {result.value}")
 
     rows = db.execute("SELECT customer_id, points FROM loyalty ORDER BY customer_id")
     print([{"customer_id": id, "points": points} for id, points in rows])
 
 
-def credit_then_record(db, queue, clock):
-    with process("the consumer"):
-        message = OrderPaid(**queue.claim().payload)
-        if not is_processed(db, message):
-            add_points(db, message)  # commits on its own
-            crash("before it can record the message ID")
-
-    clock.advance(30_000)  # the lease expires
-    with process("the consumer"):
-        job = queue.claim()
+def record_then_credit(db, queue, now_ms):
+    if job := queue.claim():
         message = OrderPaid(**job.payload)
-        if not is_processed(db, message):
-            add_points(db, message)
-            mark_processed(db, message.message_id, clock.now())
-        queue.ack(job.token)
-
-
-def is_processed(db, message):
-    query = "SELECT 1 FROM processed_messages WHERE message_id = ?"
-    return db.execute(query, (message.message_id,)).fetchone() is not None
-
-
-def record_then_credit(db, queue, clock):
-    with process("the consumer"):
-        message = OrderPaid(**queue.claim().payload)
-        if mark_processed(db, message.message_id, clock.now()):  # commits on its own
-            crash("before it can credit the points")
-
-    clock.advance(30_000)  # the lease expires
-    with process("the consumer"):
-        job = queue.claim()
-        message = OrderPaid(**job.payload)
-        if mark_processed(db, message.message_id, clock.now()):
+        if mark_processed(db, job.id, now_ms):
             add_points(db, message)
         queue.ack(job.token)
 
 
-def one_transaction(db, queue, clock):
-    with process("the consumer"):
-        message = OrderPaid(**queue.claim().payload)
-        with transaction(db):
-            if mark_processed(db, message.message_id, clock.now()):
-                crash("before it can credit the points")
+def credit_then_record(db, queue, now_ms):
+    if job := queue.claim():
+        message = OrderPaid(**job.payload)
+        if not is_processed(db, job.id):
+            add_points(db, message)
+            mark_processed(db, job.id, now_ms)
+        queue.ack(job.token)
 
-    clock.advance(30_000)  # the lease expires
-    with process("the consumer"):
-        job = queue.claim()
+
+def credit_atomically(db, queue, now_ms):
+    if job := queue.claim():
         message = OrderPaid(**job.payload)
         with transaction(db):
-            if mark_processed(db, message.message_id, clock.now()):
+            if mark_processed(db, job.id, now_ms):
                 add_points(db, message)
         queue.ack(job.token)
 
 
-def charge_card(queue, clock, payments, key_for):
-    with process("the consumer"):
-        job = queue.claim()
-        payments.charge(job.payload, idempotency_key=key_for(job))
-        crash()
+def is_processed(db, message_id):
+    query = "SELECT 1 FROM processed_messages WHERE message_id = ?"
+    return db.execute(query, (message_id,)).fetchone() is not None
 
-    clock.advance(30_000)  # the lease expires
-    with process("the consumer"):
-        job = queue.claim()
-        payments.charge(job.payload, idempotency_key=key_for(job))
+
+def credit_one_payment(db, queue, clock, consumer):
+    with process("checkout"):
+        queue.enqueue("credit-points", asdict(PAID), id=PAID.message_id)
+
+    if run("the consumer", consumer, db, queue, clock.now()).crashed_at:
+        clock.advance(30_000)  # any lease that it held expires
+        run("the consumer", consumer, db, queue, clock.now())
+
+
+def charge_without_key(queue, payments):
+    if job := queue.claim():
+        payments.charge(job.payload)
         queue.ack(job.token)
 
+
+def charge_with_key(queue, payments):
+    if job := queue.claim():
+        order = job.payload
+        payments.charge(order, idempotency_key=job.id)
+        queue.ack(job.token)
+
+
+def charge_with_new_key(queue, payments):
+    if job := queue.claim():
+        key = f"{job.id}-try{job.attempts}"
+        payments.charge(job.payload, idempotency_key=key)
+        queue.ack(job.token)
+
+
+def charge_one_order(queue, clock, payments, consumer):
+    with process("checkout"):
+        queue.enqueue("charge-card", ORDER, id=f"charge-{ORDER['order_id']}")
+
+    if run("the consumer", consumer, queue, payments).crashed_at:
+        clock.advance(30_000)  # any lease that it held expires
+        run("the consumer", consumer, queue, payments)
     print("charges:", payments.charges)

@@ -1,13 +1,16 @@
 """The predictions in the chapter on idempotent consumers."""
 
 from lessons.authoring.predictions import Answer, Question
-from lessons.chapters.c06_idempotent_consumer.points import EARNED, balance
-from lessons.chapters.c06_idempotent_consumer.programs import ADA
+from lessons.chapters.c06_idempotent_consumer.points import balance
+from lessons.chapters.c06_idempotent_consumer.programs import ADA, PAID
+from lessons.reference.idempotent_consumer import points_for
+
+EARNED = points_for(PAID.amount_kobo)
 
 QUESTIONS = [
     Question(
         name="who-credits-a-duplicate",
-        prompt="The same message arrives again, and the naive consumer runs the same UPDATE. What happens?",
+        prompt="The message arrives again, and the naive consumer runs the same UPDATE. What does the database do?",
         scenario="three-deliveries",
         ask_at="second-delivery",
         reveal_at="duplicate-skipped",
@@ -15,24 +18,27 @@ QUESTIONS = [
         choices=[
             Answer(
                 EARNED,
-                "The database ignores the repeated update",
+                "It ignores the repeated update",
                 "To the database, each UPDATE is a new request. It knows nothing about messages.",
             ),
             Answer(
                 2 * EARNED,
-                "The database adds the points again",
+                "It adds the points again",
                 "Only the consumer can detect a duplicate, and the naive one never checks.",
             ),
             Answer(
                 None,
-                "The database rejects it with an error",
+                "It rejects the update with an error",
                 "No constraint is violated, because the naive consumer never saves the message's ID.",
             ),
         ],
     ),
     Question(
         name="points-after-a-crash",
-        prompt="The consumer saved the message ID, then crashed before adding the points. What does Ada end up with?",
+        prompt=(
+            "The consumer committed the message ID, then crashed before adding the points. "
+            "The message will be redelivered. What does Ada end up with?"
+        ),
         scenario="crash-between-writes",
         ask_at="crash",
         reveal_at="duplicate-skipped",

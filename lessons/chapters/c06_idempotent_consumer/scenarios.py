@@ -1,8 +1,7 @@
 """The scenarios of the chapter on idempotent consumers."""
 
 import sqlite3
-from collections.abc import Callable
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 
 from lessons.authoring import params
 from lessons.authoring.diagram import Action
@@ -12,7 +11,6 @@ from lessons.authoring.scenario import Comparison, Control, Scenario, Side, firs
 from lessons.chapters.c06_idempotent_consumer import diagram, outcomes, points, programs
 from lessons.chapters.c06_idempotent_consumer.services import PaymentProvider, RepeatingQueue
 from lessons.reference.idempotent_consumer import SCHEMA
-from lessons.reference.worker import Delivery
 from lessons.simulation import facts
 from lessons.simulation.recorder import Recorder
 
@@ -48,6 +46,9 @@ def offer_another_delivery(moment: Moment) -> list[Action]:
     return [Action("Deliver again", {"deliveries": deliveries + 1})] if deliveries < MAX_DELIVERIES else []
 
 
+BETWEEN_WRITES = "between-writes"
+
+
 @dataclass(frozen=True)
 class CrashSettings:
     writes: str = params.choice(
@@ -55,17 +56,22 @@ class CrashSettings:
         {"record-first": "ID, then points", "points-first": "Points, then ID", "together": "One transaction"},
         label="Consumer saves",
     )
+    crash: str = params.crash_point(BETWEEN_WRITES, process=diagram.CONSUMER)
+
+    def __post_init__(self) -> None:
+        if self.crash == BETWEEN_WRITES:  # That point is named after the second write, which depends on the order.
+            second = "insert-processed-messages" if self.writes == "points-first" else "update-loyalty"
+            object.__setattr__(self, "crash", f"before-{second}")
 
 
 def run_crash(settings: CrashSettings, recorder: Recorder) -> None:
-    program = {
+    consumer = {
         "record-first": programs.record_then_credit,
         "points-first": programs.credit_then_record,
-        "together": programs.one_transaction,
+        "together": programs.credit_atomically,
     }[settings.writes]
-    queue = make_queue(recorder)
-    queue.enqueue("credit-points", asdict(programs.PAID), programs.PAID.message_id)
-    recorder.play(program, open_accounts(recorder, programs.ADA), queue, recorder.clock)
+    db, queue = recorder.faults.wrap(open_accounts(recorder, programs.ADA)), recorder.faults.wrap(make_queue(recorder))
+    recorder.play(programs.credit_one_payment, db, queue, recorder.clock, consumer)
 
 
 @dataclass(frozen=True)
@@ -75,24 +81,24 @@ class KeySettings:
         {"none": "None", "message-id": "The message ID", "per-attempt": "New for each attempt"},
         label="Idempotency key",
     )
+    crash: str = params.crash_point("before-ack", process=diagram.CONSUMER)
 
 
 def run_payment(settings: KeySettings, recorder: Recorder) -> None:
-    keys: dict[str, Callable[[Delivery], str | None]] = {
-        "none": lambda job: None,
-        "message-id": lambda job: job.id,
-        "per-attempt": lambda job: f"{job.id}-try{job.attempts}",
-    }
-    queue = make_queue(recorder)
-    queue.enqueue("charge-card", {**programs.ORDER, "amount_kobo": programs.PAID.amount_kobo}, "charge-1001")
-    recorder.play(programs.charge_card, queue, recorder.clock, PaymentProvider(recorder), keys[settings.key])
+    consumer = {
+        "none": programs.charge_without_key,
+        "message-id": programs.charge_with_key,
+        "per-attempt": programs.charge_with_new_key,
+    }[settings.key]
+    queue, payments = recorder.faults.wrap(make_queue(recorder)), recorder.faults.wrap(PaymentProvider(recorder))
+    recorder.play(programs.charge_one_order, queue, recorder.clock, payments, consumer)
 
 
 SCENARIOS = [
     Scenario(
         name="three-deliveries",
         title="Duplicate deliveries",
-        intro=f"Ada has earned {points.EARNED} points. Two versions of the consumer each get the payment message.",
+        intro="Ada has paid. Two versions of the consumer each get the payment message.",
         Params=DeliverySettings,
         run=run_deliveries,
         diagram=diagram.draw_both_consumers,
@@ -114,7 +120,7 @@ SCENARIOS = [
     Scenario(
         name="crash-between-writes",
         title="Crash between writes",
-        intro=f"The consumer has two things to save: the message ID, and Ada's {points.EARNED} points.",
+        intro="The consumer has two things to save: the message ID and Ada's points.",
         Params=CrashSettings,
         run=run_crash,
         diagram=diagram.draw_crash,
@@ -122,6 +128,7 @@ SCENARIOS = [
         caption=points.caption,
         key_steps={
             "first-write": first(facts.RowsWritten),
+            "first-credit": first(facts.RowsWritten, table="loyalty"),
             "crash": first(facts.Crashed),
             "rollback": first(facts.RolledBack),
             "second-claim": nth(2, facts.Claimed),
@@ -129,7 +136,6 @@ SCENARIOS = [
             "second-credit": nth(2, facts.RowsWritten, table="loyalty"),
             "commit": first(facts.Committed),
         },
-        controls=[Control("writes")],
     ),
     Scenario(
         name="idempotency-key",

@@ -9,7 +9,7 @@ from lessons.simulation.services import Service, customer_name
 
 
 class RepeatingQueue:
-    """A queue reduced to one behavior: it delivers the same message as often as it's asked to."""
+    """A queue reduced to one behavior: it delivers the same message as many times as it's asked to."""
 
     def __init__(self, recorder: Recorder) -> None:
         self.recorder = recorder
@@ -18,7 +18,8 @@ class RepeatingQueue:
     def deliver(self, message: OrderPaid) -> OrderPaid:
         self.deliveries += 1
         again = f" again (delivery {self.deliveries})" if self.deliveries > 1 else ""
-        self.recorder.note("delivery", f"delivers {message.message_id} to both consumers{again}", self.deliveries)
+        description = f"delivers {message.message_id} to both consumers{again}"
+        self.recorder.note("delivery", description, (message.message_id, message.amount_kobo))
         return message
 
 
@@ -30,7 +31,7 @@ class PaymentProvider(Service):
         self.charges = 0
         self._keys: set[str] = set()
 
-    def charge(self, order: Mapping[str, Any], idempotency_key: str | None) -> None:
+    def charge(self, order: Mapping[str, Any], idempotency_key: str | None = None) -> None:
         """Charge an order's "amount_kobo", unless the key has been used before."""
         if idempotency_key in self._keys:
             description = f"sends the key {idempotency_key} again, so the provider returns the first charge"

@@ -153,9 +153,9 @@ def test_a_caption_keeps_ids_and_durations_on_one_line(client):
 
 
 def test_a_quoted_function_body_leaves_out_the_signature_and_docstring(client):
-    quote = page(client.get("/idempotent-consumer")).select_one(".quote code")
+    quote = page(client.get("/idempotent-consumer")).select_one(".going-further .quote code")
 
-    assert quote.text.startswith("with transaction(db):")
+    assert quote.text.startswith("rows = db.execute(")
 
 
 def test_a_button_that_switches_to_a_shorter_run_links_to_a_step_that_exists(client):
