@@ -1,86 +1,95 @@
 """The two routes from checkout to the queue: directly, or through the outbox table and the relay."""
 
+from collections.abc import Callable
 from dataclasses import replace
+from functools import lru_cache
 
 from lessons.authoring import components
-from lessons.authoring.diagram import Box, Card, Diagram, Layout, Tone, Wire
+from lessons.authoring.diagram import Area, Box, Card, Diagram, Layout, Tone, Wire, Zone
 from lessons.authoring.moment import Moment
 from lessons.chapters.c07_outbox import tables
-from lessons.chapters.c07_outbox.tables import CUSTOMERS, Row
+from lessons.chapters.c07_outbox.tables import Row
 from lessons.simulation import facts
+from lessons.simulation.services import customer_name
 
 CHECKOUT, RELAY, WORKER = "checkout", "the relay", "the worker"
 
-WIDE = Layout(
-    800,
-    300,
-    {
-        CHECKOUT: (0, 26, 130, 44),
-        "database": (0, 122, 320, 178),
-        "jobs": (336, 0, 260, 140),
-        RELAY: (408, 214, 120, 62),
+
+@lru_cache(16)
+def _layouts(inboxes: tuple[str, ...]) -> tuple[Layout, Layout]:
+    """Return the wide and the tall layout, with room for the inboxes of one or two customers."""
+    wide: dict[str, Area] = {
+        CHECKOUT: (0, 14, 196, 44),
+        "database": (0, 112, 346, 188),
+        "orders": (6, 142, 160, 152),
+        "outbox": (172, 142, 168, 152),
+        "jobs": (356, 0, 240, 140),
+        RELAY: (416, 214, 120, 62),
         WORKER: (668, 0, 132, 96),
-        "Ada": (612, 122, 152, 84),
-        "Bola": (612, 216, 152, 84),
-    },
-    routes={f"{WORKER}>Bola": [(790, 96), (790, 258), (764, 258)]},
-)
-TALL = Layout(
-    360,
-    764,
-    {
-        CHECKOUT: (115, 0, 130, 44),
-        "database": (30, 84, 330, 178),
-        RELAY: (146, 302, 130, 62),
-        "jobs": (0, 404, 360, 136),
-        WORKER: (90, 580, 180, 44),
-        "Ada": (0, 652, 172, 112),
-        "Bola": (188, 652, 172, 112),
-    },
-    # The extra points make the segment below the database the longest, which puts the label there.
-    routes={f"{CHECKOUT}>jobs": [(115, 22), (12, 22), (12, 130), (12, 260), (12, 404)]},
-)
+    }
+    tall: dict[str, Area] = {
+        CHECKOUT: (150, 0, 196, 42),
+        "database": (22, 70, 338, 180),
+        "orders": (26, 98, 160, 148),
+        "outbox": (190, 98, 166, 148),
+        "jobs": (0, 282, 178, 130),
+        RELAY: (244, 282, 116, 60),
+        WORKER: (244, 350, 116, 62),
+    }
+    wide_routes, tall_routes = {}, {}
+    # The extra point makes the top segment the longest, which puts the label there.
+    tall_routes[f"{CHECKOUT}>jobs"] = [(150.0, 22.0), (10, 22), (10, 152), (10, 282)]
+    if len(inboxes) == 1:
+        wide[inboxes[0]], tall[inboxes[0]] = (620, 160, 180, 140), (110, 432, 250, 112)
+    else:
+        first, second = inboxes
+        wide |= {first: (612, 122, 152, 84), second: (612, 216, 152, 84)}
+        tall |= {first: (0, 440, 172, 84), second: (188, 440, 172, 84)}
+        wide_routes[f"{WORKER}>{second}"] = [(790.0, 96.0), (790, 258), (764, 258)]
+        tall_routes[f"{WORKER}>{first}"] = [(256, 412), (256, 422), (86, 422), (86, 440)]
+    return Layout(800, 300, wide, wide_routes), Layout(360, 544 if len(inboxes) == 1 else 524, tall, tall_routes)
 
 
 def draw_outage(moment: Moment) -> Diagram:
-    diagram = draw_outbox(moment)
     if moment.params.ada == "outbox":
-        return diagram
-    direct = replace(components.enqueue_wire(moment, CHECKOUT, label="Ada's message"), reply="(no outbox)")
-    if moment.steps(facts.CallFailed, actor=CHECKOUT):
-        # Calling the message lost any earlier would answer the chapter's question.
-        direct = replace(direct, tone="bad", reply="was lost" if moment.finished else "(publish failed)")
-    return replace(diagram, wires=[*diagram.wires, direct])
-
-
-def draw_relay_crash(moment: Moment) -> Diagram:
+        return draw_outbox(moment)
+    if not moment.steps(facts.TransactionBegun):  # The outbox appears with the first order that uses it.
+        return draw_dual_write(moment)
     diagram = draw_outbox(moment)
-    wide = replace(WIDE, areas={**WIDE.areas, "Bola": (620, 160, 180, 140)}, routes={})
-    tall = replace(TALL, areas={**TALL.areas, "Bola": (60, 652, 240, 112)})
-    boxes = [box for box in diagram.boxes if box.id != "Ada"]
-    return Diagram(wide, tall, boxes, [wire for wire in diagram.wires if wire.target != "Ada"])
+    return replace(diagram, wires=[*diagram.wires, _direct_wire(moment)])
+
+
+def draw_dual_write(moment: Moment) -> Diagram:
+    """Draw a checkout that calls the queue itself, with no outbox and no relay."""
+    diagram = draw_outbox(moment)
+    boxes = [box for box in diagram.boxes if box.id not in ("outbox", RELAY)]
+    wires = [wire for wire in diagram.wires if wire.source != RELAY]
+    return replace(diagram, boxes=boxes, wires=[*wires, _direct_wire(moment)])
 
 
 def draw_late_commit(moment: Moment) -> Diagram:
-    """Draw only the outbox table, including the rows whose transactions are still open."""
+    """Draw the outbox table with the rows whose transactions are still open."""
     has_cursor, committed = moment.params.relay == "cursor", tables.rows(moment, "outbox")
-    cards = [Card("outbox", heading=True)]
+    cards, orders = [], []
     for note in moment.facts(facts.Noted, topic="insert"):
         assert isinstance(note.value, tuple)
-        id, order_id = note.value
-        card = Card(f"outbox-{id}", "pending", "pending", f"{CUSTOMERS[order_id]}'s receipt", fresh=note is moment.fact)
+        id, order_id, name = note.value
+        card = Card(f"outbox-{id}", "pending", "pending", f"{name}'s receipt", fresh=note is moment.fact)
+        order = Card(str(order_id), "pending", "pending", f"{name}'s order")
         if id in committed:
-            card = _outbox_card(committed[id])
+            card, order = _outbox_card(moment, committed[id]), replace(order, note="saved", tone="plain")
             if has_cursor and moment.steps(facts.Enqueued, job=card.label):
-                card = replace(card, note="published", tone="good")
+                card = replace(card, note="sent", tone="good")
             elif has_cursor and id < tables.cursor(moment):
-                card = replace(card, note="behind the cursor", tone="bad")
+                card = replace(card, note="skipped", tone="bad")
         cards.append(card)
-    changed = {"database": Box("database", "Database", "database", cards=cards)}
-    if has_cursor:
-        changed[RELAY] = components.process_box(moment, RELAY, "repeat", footer=f"cursor: {tables.cursor(moment)}")
+        orders.append(order)
     diagram = draw_outbox(moment)
-    return replace(diagram, boxes=[changed.get(box.id, box) for box in diagram.boxes])
+    boxes = {box.id: box for box in diagram.boxes}
+    boxes["outbox"], boxes["orders"] = replace(boxes["outbox"], cards=cards), replace(boxes["orders"], cards=orders)
+    if has_cursor:
+        boxes[RELAY] = replace(boxes[RELAY], footer=f"cursor: {tables.cursor(moment)}")
+    return replace(diagram, boxes=list(boxes.values()))
 
 
 ENQUEUE_FIRST_WIDE = Layout(
@@ -92,7 +101,7 @@ ENQUEUE_FIRST_WIDE = Layout(
         WORKER: (580, 10, 220, 100),
         "database": (0, 150, 190, 140),
         "dead-letters": (220, 184, 290, 106),
-        "Ada": (620, 184, 180, 106),
+        "inbox": (620, 184, 180, 106),
     },
     routes={"lookup": [(600, 110), (600, 164), (190, 164)]},
 )
@@ -104,84 +113,89 @@ ENQUEUE_FIRST_TALL = Layout(
         "jobs": (0, 84, 204, 130),
         "database": (214, 84, 146, 130),
         WORKER: (0, 270, 360, 44),
-        "Ada": (90, 344, 180, 76),
+        "inbox": (90, 344, 180, 76),
         "dead-letters": (30, 430, 300, 90),
     },
 )
 
 
 def draw_enqueue_first(moment: Moment) -> Diagram:
+    customer = _inbox_owners(moment)[0]
     boxes = [
         components.process_box(moment, CHECKOUT),
         replace(components.queue_box(moment), footer=""),
         components.dead_letter_box(moment),
-        Box("database", "Database", "database", cards=components.table_cards(moment, "orders", _order_card)),
+        replace(_table_box(moment, "orders", _order_card), id="database"),
         components.process_box(moment, WORKER, "cog"),
-        _inbox(moment, "Ada"),
+        replace(_inbox(moment, customer), id="inbox"),
     ]
     lookup = Wire(WORKER, "database", "look up", id="lookup")
     if isinstance(moment.fact, facts.RowsRead):
-        lookup = replace(lookup, tone="bad", label="not found")
+        is_found = tables.rows(moment, "orders")
+        lookup = replace(lookup, tone="active") if is_found else replace(lookup, tone="bad", label="not found")
     wires = [
         components.enqueue_wire(moment, CHECKOUT, label="1. enqueue"),
         Wire(CHECKOUT, "database", "2. save", _statement_tone(moment, CHECKOUT)),
         *components.worker_wires(moment, WORKER),
         lookup,
-        components.effect_wire(moment, WORKER, "Ada"),
+        replace(components.effect_wire(moment, WORKER, customer), target="inbox"),
     ]
     return Diagram(ENQUEUE_FIRST_WIDE, ENQUEUE_FIRST_TALL, boxes, wires)
 
 
 def draw_outbox(moment: Moment) -> Diagram:
+    names = _inbox_owners(moment)
     boxes = [
         components.process_box(moment, CHECKOUT),
-        _database_box(moment),
+        _table_box(moment, "orders", _order_card),
+        _table_box(moment, "outbox", _outbox_card),
         components.process_box(moment, RELAY, "repeat"),
         replace(components.queue_box(moment), footer=""),
         components.process_box(moment, WORKER, "cog", empty="working" if moment.state.held else "idle"),
-        *(_inbox(moment, name) for name in CUSTOMERS.values()),
+        *(_inbox(moment, name) for name in names),
     ]
     is_marking = isinstance(moment.fact, facts.RowsWritten) and moment.fact.actor == RELAY
     wires = [
         Wire(CHECKOUT, "database", "save", _statement_tone(moment, CHECKOUT)),
-        Wire(RELAY, "database", "update" if is_marking else "poll", _statement_tone(moment, RELAY)),
+        Wire(RELAY, "outbox", "update" if is_marking else "poll", _statement_tone(moment, RELAY)),
         _publish_wire(moment),
         *components.worker_wires(moment, WORKER),
-        *(components.effect_wire(moment, WORKER, name) for name in CUSTOMERS.values()),
+        *(components.effect_wire(moment, WORKER, name) for name in names),
     ]
-    return Diagram(WIDE, TALL, boxes, wires)
+    return Diagram(*_layouts(names), boxes, wires, [_database_zone(moment)])
 
 
-def _database_box(moment: Moment) -> Box:
-    def order_card(order: Row) -> Card:
-        has_job = moment.steps(facts.Enqueued, job=f"order-{order['id']}-receipt")
-        # An order without a message stands out once the other messages have moved on.
-        is_too_late = moment.finished or moment.steps(facts.Enqueued)
-        if is_too_late and not has_job and not tables.message_for(moment, order["id"]):
-            return replace(_order_card(order), note="no message", tone="bad")
-        return _order_card(order)
-
-    def outbox_card(row: Row) -> Card:
-        card = _outbox_card(row)
-        if card.note == "unsent" and moment.steps(facts.Enqueued, job=card.label):
-            return replace(card, tone="delayed")  # published, but not yet marked as sent
-        return card
-
-    columns = [
-        components.table_cards(moment, "orders", order_card),
-        components.table_cards(moment, "outbox", outbox_card),
-    ]
-    if moment.state.uncommitted:
-        return Box("database", "Database", "database", "pending", "transaction open", columns=columns)
-    return Box("database", "Database", "database", columns=columns)
+def _database_zone(moment: Moment) -> Zone:
+    """Draw the boundary around both tables, with the state of checkout's transaction."""
+    begun, commits = moment.steps(facts.TransactionBegun, actor=CHECKOUT), moment.steps(facts.Committed, actor=CHECKOUT)
+    if begun and moment.steps(facts.RolledBack):
+        return Zone("database", "One transaction: rolled back", "bad")
+    if len(begun) > len(commits):
+        return Zone("database", "One transaction: open", "pending")
+    if commits and (commits[-1] is moment.step or len(commits) == len(tables.rows(moment, "orders"))):
+        per_order = len(commits) > 1
+        return Zone("database", "One transaction per order" if per_order else "One transaction: committed", "good")
+    return Zone("database", "Database")
 
 
-def _order_card(order: Row) -> Card:
-    return Card(str(order["id"]), "saved", detail=f"{CUSTOMERS[order['id']]}'s order")
+def _table_box(moment: Moment, table: str, card: Callable[[Moment, Row], Card]) -> Box:
+    _, *cards = components.table_cards(moment, table, lambda row: card(moment, row))
+    return Box(table, table.capitalize(), "database", cards=cards, empty="no rows")
 
 
-def _outbox_card(row: Row) -> Card:
-    card = Card(f"outbox-{row['id']}", "unsent", "waiting", f"{CUSTOMERS[tables.order_of(row)]}'s receipt")
+def _order_card(moment: Moment, order: Row) -> Card:
+    card = Card(str(order["id"]), "saved", detail=f"{customer_name(order)}'s order")
+    # An order without a message stands out once the other messages have moved on.
+    is_too_late = moment.finished or moment.steps(facts.Enqueued)
+    if is_too_late and not tables.has_message(moment, order["id"]):
+        return replace(card, note="no message", tone="bad")
+    return card
+
+
+def _outbox_card(moment: Moment, row: Row) -> Card:
+    card = Card(
+        f"outbox-{row['id']}", "unsent", "waiting", f"{tables.customers(moment)[tables.order_of(row)]}'s receipt"
+    )
     if row["sent_at_ms"] is not None:
         return replace(card, note="sent", tone="good")
     if row.get("parked_at_ms") is not None:
@@ -190,17 +204,35 @@ def _outbox_card(row: Row) -> Card:
         return replace(card, note="claimed", tone="leased")
     if row.get("attempts"):
         return replace(card, note="failed", tone="delayed")
+    if moment.steps(facts.Enqueued, job=card.label):
+        return replace(card, tone="delayed")  # published, but not yet marked as sent
     return card
+
+
+def _inbox_owners(moment: Moment) -> tuple[str, ...]:
+    """Return the first two customers of the whole run, so that the layout doesn't shift while it plays."""
+    end = moment.at(len(moment.recording.steps))
+    return tuple(dict.fromkeys(tables.customers(end).values()))[:2] or ("Ada",)
 
 
 def _inbox(moment: Moment, name: str) -> Box:
     box = components.effects_box(moment, name, f"{name}'s inbox")
-    if moment.finished and not box.cards:
-        order_id = next(id for id, customer in CUSTOMERS.items() if customer == name)
-        if not (tables.message_for(moment, order_id) and moment.state.statuses.get("the queue")):
-            return replace(box, cards=[Card("no receipt", tone="bad")])
+    orders = [id for id, customer in tables.customers(moment).items() if customer == name]
+    if not (moment.finished and orders) or box.cards:
+        return box
+    if moment.state.statuses.get("the queue") and tables.message_for(moment, orders[0]):
         return replace(box, empty="nothing yet")
-    return box
+    return replace(box, cards=[Card("no receipt", tone="bad")])
+
+
+def _direct_wire(moment: Moment) -> Wire:
+    wire = components.enqueue_wire(moment, CHECKOUT, label="publish")
+    if moment.steps(facts.CallFailed, actor=CHECKOUT):
+        # Calling the message lost any earlier would answer a question that classes ask.
+        return replace(wire, tone="bad", reply="(message lost)" if moment.finished else "(failed)")
+    if CHECKOUT in moment.state.crashed and not moment.steps(facts.Enqueued, actor=CHECKOUT):
+        return replace(wire, tone="bad", reply="(never ran)")
+    return wire
 
 
 def _publish_wire(moment: Moment) -> Wire:

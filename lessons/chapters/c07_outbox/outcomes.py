@@ -1,11 +1,12 @@
 """The outcomes of the scenarios in the chapter on the transactional outbox."""
 
+from collections import Counter
 from collections.abc import Iterable
 from dataclasses import replace
 
 from lessons.authoring.moment import Moment
 from lessons.authoring.outcome import Outcome, expect_count, expect_one_receipt
-from lessons.chapters.c07_outbox.tables import CUSTOMERS, cursor, message_for, order_of, rows
+from lessons.chapters.c07_outbox.tables import cursor, customers, has_message, order_of, rows
 from lessons.simulation import facts
 from lessons.simulation.narration import join_names, plural, times
 from lessons.simulation.recording import Step
@@ -25,46 +26,63 @@ def after_outage(moment: Moment) -> Outcome:
         ]
     else:
         evidence = [*moment.steps(facts.Committed), *moment.steps(facts.Enqueued)]
-    return _expect_both_receipts(moment, "", evidence)
+    return _expect_every_receipt(moment, "", evidence)
+
+
+def after_checkout(moment: Moment) -> Outcome:
+    """Expect a receipt for each saved order, and for no other."""
+    orders, names = rows(moment, "orders"), customers(moment)
+    evidence = (*moment.steps(facts.RowsWritten, actor="checkout"), *moment.steps(facts.Crashed))
+    if moment.finished:
+        if phantoms := [id for id in names if id not in orders]:
+            summary = f"Order {phantoms[0]} has a message, but the order was never saved."
+            return Outcome("bad", "Message without an order", summary, (*evidence, *moment.steps(facts.Enqueued)))
+        if not orders:
+            summary = "No order was saved, so no receipt is owed. The customer can simply order again."
+            return Outcome("good", "Nothing saved", summary, (*evidence, *moment.steps(facts.RolledBack)))
+        if lost := [id for id in orders if not has_message(moment, id)]:
+            summary = f"Order {lost[0]} is saved without a message, so {names[lost[0]]} never gets the receipt."
+            return Outcome("bad", "Receipt lost", summary, evidence)
+    return _expect_every_receipt(moment, "", [*evidence, *moment.steps(facts.SideEffect)])
 
 
 def after_early_enqueue(moment: Moment) -> Outcome:
     outcome = expect_one_receipt(moment)
     if (dead := moment.latest(facts.DeadLettered)) and not moment.steps(facts.SideEffect):
-        summary = "Order 1001 was saved, but its receipt job had already been dead-lettered."
+        summary = "The order was saved, but its receipt job had already been dead-lettered."
         if not rows(moment, "orders"):
-            summary = "The receipt job was dead-lettered, and order 1001 hasn't been saved."
+            summary = "The receipt job was dead-lettered, and the order hasn't been saved."
         evidence = (*moment.steps(facts.RowsRead), dead, *moment.steps(facts.RowsWritten))
         return replace(outcome, summary=summary, evidence=evidence)
     return outcome
 
 
 def after_relay_crash(moment: Moment) -> Outcome:
-    outcome = expect_one_receipt(moment)
-    causes = (*moment.steps(facts.Crashed), *moment.steps(facts.Enqueued), *moment.steps(facts.DuplicateIgnored))
-    return replace(outcome, evidence=(*causes, *outcome.evidence))
+    kinds = (facts.Crashed, facts.Enqueued, facts.DuplicateIgnored, facts.SideEffect)
+    return _expect_every_receipt(moment, "", [step for kind in kinds for step in moment.steps(kind)])
 
 
 def after_rejection(moment: Moment) -> Outcome:
-    message, reason = message_for(moment, 1001), ""
-    if message is None:
+    reason = ""
+    if moment.steps(facts.RowsWritten, table="outbox", verb="delete"):
         reason = " The message was discarded."
-    elif message["parked_at_ms"] is not None:
+    elif any(row["parked_at_ms"] is not None for row in rows(moment, "outbox").values()):
         reason = " The message is parked until someone replays it."
     evidence = [*moment.steps(facts.CallFailed), *moment.steps(facts.RowsWritten, actor="the operator")]
-    return _expect_both_receipts(moment, reason, [*evidence, find_parking(moment)])
+    return _expect_every_receipt(moment, reason, [*evidence, find_parking(moment)])
 
 
 def after_held_row(moment: Moment) -> Outcome:
-    published = moment.steps(facts.Enqueued)
+    published = [step for step in moment.steps(facts.Enqueued) if step is moment.steps(facts.Enqueued, job=step.job)[0]]
     evidence = (*moment.steps(facts.Crashed), *published)
     order = join_names([str(step.job) for step in published])
-    if published and published[0].job != "outbox-1":
-        summary = f"The relay published {published[0].job} while outbox-1 was still unsent."
+    oldest = f"outbox-{min(rows(moment, 'outbox'), default=1)}"
+    if published and published[0].job != oldest:
+        summary = f"The relay published {published[0].job} while {oldest} was still unsent."
         return Outcome("bad", "Out of order", summary, evidence)
     label = f"{len(published)} of {len(rows(moment, 'outbox'))} published"
     if not moment.finished:
-        return Outcome("pending", label, "The relay should publish outbox-1 first.", evidence)
+        return Outcome("pending", label, f"The relay should publish {oldest} first.", evidence)
     if len(published) != len(rows(moment, "outbox")):
         return Outcome("bad", label, f"The relay published {order or 'nothing'}.", evidence)
     return Outcome("good", "In order", f"The relay published {order} in order.", evidence)
@@ -79,7 +97,7 @@ def after_late_commit(moment: Moment) -> Outcome:
     is_skipped = any(
         not moment.steps(facts.Enqueued, job=f"outbox-{id}") for id in rows(moment, "outbox") if id < cursor(moment)
     )
-    return _expect_both_receipts(moment, " The row is behind the relay's cursor." if is_skipped else "", evidence)
+    return _expect_every_receipt(moment, " The row is behind the relay's cursor." if is_skipped else "", evidence)
 
 
 def find_parking(moment: Moment) -> Step | None:
@@ -90,19 +108,19 @@ def find_parking(moment: Moment) -> Step | None:
     return None
 
 
-def _expect_both_receipts(moment: Moment, reason: str, evidence: Iterable[Step | None]) -> Outcome:
+def _expect_every_receipt(moment: Moment, reason: str, evidence: Iterable[Step | None]) -> Outcome:
     """Expect one receipt for each order. `reason` is appended to the summary if a receipt is missing."""
-    sent = [int(receipt.key) for receipt in moment.facts(facts.SideEffect, kind="receipt")]
-    if repeated := [id for id in CUSTOMERS if sent.count(id) > 1]:
-        count = sent.count(repeated[0])
-        summary = f"{CUSTOMERS[repeated[0]]} got the receipt for order {repeated[0]} {times(count)}."
-        return Outcome("bad", "Duplicate receipt", summary, tuple(moment.steps(facts.SideEffect)))
-    got = [name for id, name in CUSTOMERS.items() if id in sent]
-    missing = [name for name in CUSTOMERS.values() if name not in got]
-    if not got:
-        summary = f"Neither {' nor '.join(missing)} got a receipt."
-    elif missing:
-        summary = f"{got[0]} got a receipt. {missing[0]}'s was never sent.{reason}"
-    else:
-        summary = f"Both receipts were sent, {CUSTOMERS[sent[0]]}'s first."
-    return expect_count(moment, "receipt", len(sent), len(CUSTOMERS), summary, evidence)
+    names = customers(moment)
+    receipts = moment.facts(facts.SideEffect, kind="receipt")
+    counts = Counter(receipt.key for receipt in receipts)
+    sentences = [
+        f"{name} got the receipt for order {id}{'' if counts[str(id)] == 1 else f' {times(counts[str(id)])}'}."
+        if counts[str(id)]
+        else f"{name}'s receipt was never sent.{reason}"
+        for id, name in names.items()
+    ]
+    summary = " ".join(sentences) or "No order was saved."
+    outcome = expect_count(moment, "receipt", len(receipts), len(names) or 1, summary, evidence)
+    if outcome.status != "bad" and any(receipt.count > 1 for receipt in receipts):  # It can hide a missing receipt.
+        return replace(outcome, status="bad", label="Duplicate receipt")
+    return outcome

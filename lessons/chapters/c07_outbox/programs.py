@@ -3,27 +3,79 @@
 import json
 
 from lessons.reference import hardened_outbox
+from lessons.reference.database import transaction
 from lessons.reference.outbox import (
-    TOTAL_KOBO,
     QueueUnreachable,
     place_order_naive,
     place_order_with_outbox,
     relay_outbox,
 )
-from lessons.simulation.program_helpers import crash, print, process
+from lessons.simulation.program_helpers import (
+    print,
+    process,
+    run,
+    run_processes,
+    sleep,
+    start,
+    wait,
+)
 
-ADA = {"order_id": 1001, "email": "ada@example.com"}
-BOLA = {"order_id": 1002, "email": "bola@example.com"}
+ADA = {"order_id": 1001, "email": "ada@example.com", "total_kobo": 2_042_500}
+BOLA = {"order_id": 1002, "email": "bola@example.com", "total_kobo": 2_042_500}
+
+
+def checkout(db, queue, order):
+    db.execute(
+        "INSERT INTO orders (id, email, total_kobo)"
+        " VALUES (:order_id, :email, :total_kobo)",
+        order,
+    )
+    queue.enqueue("send-receipt", order)
+
+
+def checkout_with_outbox(db, order):
+    with transaction(db):
+        db.execute(
+            "INSERT INTO orders (id, email, total_kobo)"
+            " VALUES (:order_id, :email, :total_kobo)",
+            order,
+        )
+        db.execute(
+            "INSERT INTO outbox (type, payload)"
+            " VALUES ('send-receipt', ?)",
+            [json.dumps(order)],
+        )
+
+
+def relay(db, queue, now_ms):
+    unsent = db.execute(
+        "SELECT id, type, payload FROM outbox"
+        " WHERE sent_at_ms IS NULL ORDER BY id"
+    ).fetchall()
+    for id, type, payload in unsent:
+        order = json.loads(payload)
+        queue.enqueue(type, order, id=f"outbox-{id}")
+        db.execute(
+            "UPDATE outbox SET sent_at_ms = ?"
+            " WHERE id = ?",
+            [now_ms, id],
+        )
+
+
+def send_receipts(queue, mailer):
+    while queue.pending and (job := queue.claim()):
+        mailer.send_receipt(job.payload)
+        queue.ack(job.token)
 
 
 def dual_write_and_outbox(db, queue, publish, clock, mailer):
     with process("checkout"):
         try:
-            place_order_naive(db, publish, 1001, "ada@example.com")
+            place_order_naive(db, publish, ADA["order_id"], ADA["email"])
         except QueueUnreachable as error:
             print("naive: order saved, then", error)
 
-        place_order_with_outbox(db, 1002, "bola@example.com")
+        place_order_with_outbox(db, BOLA["order_id"], BOLA["email"])
         print("outbox: order and message saved together")
 
     run_relay_three_times(db, publish, clock)
@@ -31,73 +83,73 @@ def dual_write_and_outbox(db, queue, publish, clock, mailer):
     print("orders:", [id for (id,) in db.execute("SELECT id FROM orders ORDER BY id")])
     waiting = ", ".join(str(job.payload["order_id"]) for job in queue.jobs.values())
     print("jobs in the queue:", queue.pending, "- for order", waiting or "none")
-    send_receipts(queue, mailer)
+    run("the worker", send_receipts, queue, mailer)
 
 
 def outbox_for_both(db, queue, publish, clock, mailer):
-    with process("checkout"):
-        place_order_with_outbox(db, 1001, "ada@example.com")
-        place_order_with_outbox(db, 1002, "bola@example.com")
-
+    run("checkout", checkout_with_outbox, db, ADA)
+    run("checkout", checkout_with_outbox, db, BOLA)
     run_relay_three_times(db, publish, clock)
-    send_receipts(queue, mailer)
+    run("the worker", send_receipts, queue, mailer)
 
 
 def run_relay_three_times(db, publish, clock):
-    for run in (1, 2, 3):
+    for number in (1, 2, 3):
         clock.advance(1_000)
-        with process("the relay"):
-            try:
-                published = relay_outbox(db, publish, clock.now())
-                print(f"relay run {run}: published {published}")
-            except QueueUnreachable as error:
-                print(f"relay run {run}: {error} (nothing marked as sent)")
+        try:
+            published = run("the relay", relay_outbox, db, publish, clock.now()).value
+            print(f"relay run {number}: published {published}")
+        except QueueUnreachable as error:
+            print(f"relay run {number}: {error} (nothing marked as sent)")
 
 
-def send_receipts(queue, mailer):
-    with process("the worker"):
-        while queue.pending:
-            job = queue.claim()
-            mailer.send_receipt(job.payload)
-            queue.ack(job.token)
-
-
-def enqueue_first(db, queue, clock, mailer, give_up):
-    with process("checkout"):
-        queue.enqueue("send-receipt", ADA, "order-1001-receipt")
-
-    with process("the worker"):
-        job = queue.claim()
-        if not db.execute("SELECT id FROM orders WHERE id = 1001").fetchone():
-            print(queue.fail(job.token, "order 1001 not found", permanent=give_up))
-
-    with process("checkout"):
-        db.execute(
-            "INSERT INTO orders (id, email, total_kobo) VALUES (?, ?, ?)",
-            (1001, "ada@example.com", TOTAL_KOBO),
-        )
-
-    clock.advance(1_000)
-    send_receipts(queue, mailer)
+def order_with_dual_write(db, queue, mailer):
+    run("checkout", checkout, db, queue, ADA)
+    run("the worker", send_receipts, queue, mailer)
     print("receipts sent:", mailer.sent)
 
 
-def relay_crash(db, queue, clock, mailer, worker_is_quick):
-    def publish_then_crash(type, payload, id):
-        queue.enqueue(type, payload, id)
-        crash(f"before it can mark {id} as sent")
+def order_with_outbox(db, queue, clock, mailer):
+    run("checkout", checkout_with_outbox, db, ADA)
+    run("the relay", relay, db, queue, clock.now())
+    run("the worker", send_receipts, queue, mailer)
+    print("receipts sent:", mailer.sent)
 
-    with process("the relay"):
-        relay_outbox(db, publish_then_crash, clock.now())
 
-    if worker_is_quick:
-        send_receipts(queue, mailer)
+def restart_relay(db, queue, clock, mailer, worker_is_quick):
+    run("checkout", checkout_with_outbox, db, ADA)
 
-    clock.advance(1_000)
-    with process("the relay"):
-        relay_outbox(db, queue.enqueue, clock.now())
+    if run("the relay", relay, db, queue, clock.now()).crashed_at:
+        if worker_is_quick:
+            run("the worker", send_receipts, queue, mailer)
+        clock.advance(1_000)
+        run("the relay", relay, db, queue, clock.now())
 
-    send_receipts(queue, mailer)
+    run("the worker", send_receipts, queue, mailer)
+    print("receipts sent:", mailer.sent)
+
+
+def enqueue_first(db, queue, mailer, give_up):
+    def checkout():
+        queue.enqueue("send-receipt", ADA)
+        yield wait(100)  # the database is busy
+        db.execute("INSERT INTO orders VALUES (:order_id, :email, :total_kobo)", ADA)
+
+    def worker():
+        while queue.pending:
+            if not (job := queue.claim()):
+                yield sleep(1_000)
+                continue
+            id = job.payload["order_id"]
+            if db.execute("SELECT id FROM orders WHERE id = ?", [id]).fetchone():
+                mailer.send_receipt(job.payload)
+                queue.ack(job.token)
+            else:
+                queue.fail(job.token, f"order {id} not found", permanent=give_up)
+
+    start("checkout", checkout())
+    start("the worker", worker())
+    run_processes()
     print("receipts sent:", mailer.sent)
 
 
@@ -106,7 +158,7 @@ def rejected_row(db, queue, broker, clock, mailer, operator):
         with process("the relay"):
             now = clock.now()
             hardened_outbox.relay_outbox(db, broker.publish, now, max_attempts=2)
-        send_receipts(queue, mailer)
+        run("the worker", send_receipts, queue, mailer)
 
     run_relay()
     clock.advance(1_000)  # the retry delay
@@ -123,59 +175,42 @@ def rejected_row(db, queue, broker, clock, mailer, operator):
     print("receipts sent:", mailer.sent)
 
 
-def crash_holding_a_row(db, queue, clock, mailer, relay):
-    def crash_before_publishing(type, payload, id):
-        crash(f"while it holds {id}")
-
-    with process("the relay"):
-        relay(db, crash_before_publishing, clock.now())
-
-    with process("checkout"):
-        place_order_with_outbox(db, 1002, "bola@example.com")
+def order_between_relay_runs(db, queue, clock, mailer, relay_once):
+    run("the relay", relay_once, db, queue.enqueue, clock.now())
+    run("checkout", checkout_with_outbox, db, BOLA)
 
     for wait_ms in (1_000, 59_000):  # a claim lasts 60 s
         clock.advance(wait_ms)
-        with process("the relay"):
-            print("published:", relay(db, queue.enqueue, clock.now()))
-        send_receipts(queue, mailer)
+        result = run("the relay", relay_once, db, queue.enqueue, clock.now())
+        if not result.crashed_at:
+            print("published:", result.value)
+        run("the worker", send_receipts, queue, mailer)
 
 
-def late_commit_with_cursor(db, outbox, queue, mailer):
-    def relay_after(last_id):
-        query = "SELECT id, type, payload FROM outbox WHERE id > ? ORDER BY id"
-        for id, type, payload in db.execute(query, (last_id,)):
-            queue.enqueue(type, json.loads(payload), f"outbox-{id}")
-            last_id = id
+def relay_with_cursor(db, queue, last_id):
+    query = "SELECT id, type, payload FROM outbox WHERE id > ? ORDER BY id"
+    for id, type, payload in db.execute(query, (last_id,)):
+        queue.enqueue(type, json.loads(payload), f"outbox-{id}")
+        last_id = id
+    return last_id
+
+
+def late_commit(db, outbox, queue, clock, mailer, has_cursor):
+    def run_relay(last_id):
+        if has_cursor:
+            return run("the relay", relay_with_cursor, db, queue, last_id).value
+        run("the relay", relay, db, queue, clock.now())
         return last_id
 
     with process("checkout"):
         slow = outbox.insert("send-receipt", ADA)
         quick = outbox.insert("send-receipt", BOLA)
         outbox.commit(quick)
-    with process("the relay"):
-        last_id = relay_after(0)
+    last_id = run_relay(0)
 
     with process("checkout"):
         outbox.commit(slow)
-    with process("the relay"):
-        relay_after(last_id)
+    run_relay(last_id)
 
-    send_receipts(queue, mailer)
-    print("receipts sent:", mailer.sent)
-
-
-def late_commit_with_sent_flag(db, outbox, queue, clock, mailer):
-    with process("checkout"):
-        slow = outbox.insert("send-receipt", ADA)
-        quick = outbox.insert("send-receipt", BOLA)
-        outbox.commit(quick)
-    with process("the relay"):
-        relay_outbox(db, queue.enqueue, clock.now())
-
-    with process("checkout"):
-        outbox.commit(slow)
-    with process("the relay"):
-        relay_outbox(db, queue.enqueue, clock.now())
-
-    send_receipts(queue, mailer)
+    run("the worker", send_receipts, queue, mailer)
     print("receipts sent:", mailer.sent)

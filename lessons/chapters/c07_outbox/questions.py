@@ -12,7 +12,10 @@ def list_recipients(run: Run) -> list[str]:
 QUESTIONS = [
     Question(
         name="which-receipts-will-be-sent",
-        prompt="Both orders are saved, and the queue is back. Who gets a receipt?",
+        prompt=(
+            "Both orders were saved during an outage. The queue is back, and the relay will poll again. "
+            "Who gets a receipt?"
+        ),
         scenario="queue-down",
         ask_at="queue-recovers",
         reveal_at="first-receipt",
@@ -30,8 +33,8 @@ QUESTIONS = [
     Question(
         name="receipts-after-a-relay-crash",
         prompt=(
-            "The worker has sent Bola's receipt and acked the job. The queue only recognizes the IDs of jobs that it "
-            "still holds. What happens when the relay restarts?"
+            "The relay published Ada's message and crashed. The worker has since sent the receipt and acked the job. "
+            "This queue forgets a job's ID at the ack. What does the restarted relay do?"
         ),
         scenario="relay-crash",
         ask_at="restart",
@@ -44,14 +47,14 @@ QUESTIONS = [
                 "The relay crashed before it recorded that, so the row still looks unsent.",
             ),
             Answer(
-                (1, 1),
-                "It publishes again, and the queue ignores the duplicate",
-                "That works while the job is still queued, but the basic queue forgets an ID at the ack.",
+                (0, 2),
+                "It publishes again, and Ada gets two receipts",
+                "The row is still unsent, and the queue forgot the job's ID at the ack.",
             ),
             Answer(
-                (0, 2),
-                "It publishes again, and Bola gets a second receipt",
-                "The row is still unsent, and the basic queue forgot the job's ID at the ack.",
+                (1, 1),
+                "It publishes again, and the queue ignores the duplicate",
+                "That works while the job is still queued, but this queue forgets an ID at the ack.",
             ),
         ],
     ),

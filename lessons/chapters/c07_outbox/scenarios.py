@@ -39,17 +39,38 @@ def run_outage(settings: OutageSettings, recorder: Recorder) -> None:
 
 
 @dataclass(frozen=True)
+class DualWriteSettings:
+    crash: str = params.crash_point("before-enqueue", process=diagram.CHECKOUT)
+
+
+def run_dual_write(settings: DualWriteSettings, recorder: Recorder) -> None:
+    db, queue = recorder.faults.wrap(create_tables(recorder)), recorder.faults.wrap(make_queue(recorder))
+    recorder.play(programs.order_with_dual_write, db, queue, Mailer(recorder))
+
+
+@dataclass(frozen=True)
+class TransactionSettings:
+    crash: str = params.crash_point("after-commit", process=diagram.CHECKOUT)
+
+
+def run_transaction(settings: TransactionSettings, recorder: Recorder) -> None:
+    db = recorder.faults.wrap(create_tables(recorder))
+    recorder.play(programs.order_with_outbox, db, make_queue(recorder), recorder.clock, Mailer(recorder))
+
+
+@dataclass(frozen=True)
 class EnqueueFirstSettings:
     not_found: str = params.choice("give-up", {"give-up": "Give up", "retry": "Retry"}, label="If the order is missing")
 
 
 def run_enqueue_first(settings: EnqueueFirstSettings, recorder: Recorder) -> None:
     db, queue, give_up = create_tables(recorder), make_queue(recorder), settings.not_found == "give-up"
-    recorder.play(programs.enqueue_first, db, queue, recorder.clock, Mailer(recorder), give_up)
+    recorder.play(programs.enqueue_first, db, queue, Mailer(recorder), give_up)
 
 
 @dataclass(frozen=True)
 class RelayCrashSettings:
+    crash: str = params.crash_point("before-update-outbox", process=diagram.RELAY)
     worker: str = params.choice(
         "quick", {"quick": "Before the restart", "slow": "After the restart"}, label="Worker runs"
     )
@@ -57,9 +78,9 @@ class RelayCrashSettings:
 
 
 def run_relay_crash(settings: RelayCrashSettings, recorder: Recorder) -> None:
-    db, queue = create_tables(recorder), make_queue(recorder, settings.queue)
-    outbox.place_order_with_outbox(db, 1002, "bola@example.com")
-    recorder.play(programs.relay_crash, db, queue, recorder.clock, Mailer(recorder), settings.worker == "quick")
+    db = recorder.faults.wrap(create_tables(recorder))
+    queue = recorder.faults.wrap(make_queue(recorder, settings.queue))
+    recorder.play(programs.restart_relay, db, queue, recorder.clock, Mailer(recorder), settings.worker == "quick")
 
 
 @dataclass(frozen=True)
@@ -71,24 +92,25 @@ class RejectionSettings:
 
 def run_rejection(settings: RejectionSettings, recorder: Recorder) -> None:
     db, queue = create_tables(recorder, hardened_outbox.SCHEMA), make_queue(recorder)
-    outbox.place_order_with_outbox(db, 1001, "ada@example.com")
-    outbox.place_order_with_outbox(db, 1002, "bola@example.com")
+    programs.checkout_with_outbox(db, programs.ADA)
+    programs.checkout_with_outbox(db, programs.BOLA)
     broker = Broker(recorder, queue.enqueue, too_large=("outbox-1",))
     recorder.play(programs.rejected_row, db, queue, broker, recorder.clock, Mailer(recorder), settings.operator)
 
 
 @dataclass(frozen=True)
 class HeldRowSettings:
+    crash: str = params.crash_point("before-enqueue", process=diagram.RELAY)
     relay: str = params.choice(
         "claims", {"claims": "Skips claimed rows", "in-order": "Starts at the oldest row"}, label="Relay"
     )
 
 
 def run_held_row(settings: HeldRowSettings, recorder: Recorder) -> None:
-    db, queue = create_tables(recorder, hardened_outbox.SCHEMA), make_queue(recorder)
-    outbox.place_order_with_outbox(db, 1001, "ada@example.com")
+    db, queue = create_tables(recorder, hardened_outbox.SCHEMA), recorder.faults.wrap(make_queue(recorder))
+    programs.checkout_with_outbox(db, programs.ADA)
     relay = hardened_outbox.relay_outbox if settings.relay == "claims" else outbox.relay_outbox
-    recorder.play(programs.crash_holding_a_row, db, queue, recorder.clock, Mailer(recorder), relay)
+    recorder.play(programs.order_between_relay_runs, db, queue, recorder.clock, Mailer(recorder), relay)
 
 
 @dataclass(frozen=True)
@@ -100,11 +122,8 @@ class LateCommitSettings:
 
 def run_late_commit(settings: LateCommitSettings, recorder: Recorder) -> None:
     db, queue, mailer = create_tables(recorder), make_queue(recorder), Mailer(recorder)
-    table = ConcurrentOutbox(recorder, db)
-    if settings.relay == "cursor":
-        recorder.play(programs.late_commit_with_cursor, db, table, queue, mailer)
-    else:
-        recorder.play(programs.late_commit_with_sent_flag, db, table, queue, recorder.clock, mailer)
+    table, has_cursor = ConcurrentOutbox(recorder, db), settings.relay == "cursor"
+    recorder.play(programs.late_commit, db, table, queue, recorder.clock, mailer, has_cursor)
 
 
 SCENARIOS = [
@@ -131,6 +150,38 @@ SCENARIOS = [
         controls=[Control("outage"), Control("ada")],
     ),
     Scenario(
+        name="dual-write",
+        title="Checkout with a dual write",
+        intro="Ada is about to order. The database and the queue are both up.",
+        Params=DualWriteSettings,
+        run=run_dual_write,
+        diagram=diagram.draw_dual_write,
+        outcome=outcomes.after_checkout,
+        caption=tables.caption,
+        key_steps={
+            "order-saved": first(facts.RowsWritten),
+            "published": first(facts.Enqueued),
+            "crash": first(facts.Crashed),
+        },
+    ),
+    Scenario(
+        name="one-transaction",
+        title="Checkout with an outbox",
+        intro="Ada is about to order. Checkout only writes to the database.",
+        Params=TransactionSettings,
+        run=run_transaction,
+        diagram=diagram.draw_outbox,
+        outcome=outcomes.after_checkout,
+        caption=tables.caption,
+        key_steps={
+            "rows-pending": first(facts.RowsWritten, table="outbox"),
+            "commit": first(facts.Committed),
+            "crash": first(facts.Crashed),
+            "rollback": first(facts.RolledBack),
+            "published": first(facts.Enqueued),
+        },
+    ),
+    Scenario(
         name="enqueue-first",
         title="Enqueue before saving",
         intro="This checkout enqueues Ada's receipt first, and saves her order second.",
@@ -150,13 +201,15 @@ SCENARIOS = [
     Scenario(
         name="relay-crash",
         title="The relay crashes",
-        intro="Bola's order and its message are committed. The relay is about to poll.",
+        intro="Ada is about to order, and her receipt goes through the outbox.",
         Params=RelayCrashSettings,
         run=run_relay_crash,
-        diagram=diagram.draw_relay_crash,
+        diagram=diagram.draw_outbox,
         outcome=outcomes.after_relay_crash,
         caption=tables.caption,
         key_steps={
+            "published": first(facts.Enqueued),
+            "marked-sent": first(facts.RowsWritten, verb="update"),
             "crash": first(facts.Crashed),
             "restart": first(facts.Restarted),
             "published-again": nth(2, facts.Enqueued),

@@ -6,7 +6,7 @@ import sqlite3
 from lessons.reference.job_queue import Payload
 from lessons.reference.outbox import Publish, QueueUnreachable
 from lessons.simulation.recorder import Recorder
-from lessons.simulation.services import Service
+from lessons.simulation.services import Service, customer_name
 
 
 class Broker(Service):
@@ -45,9 +45,8 @@ class ConcurrentOutbox:
         """Add an uncommitted row, and return its ID."""
         self._rows.append((type, json.dumps(payload)))
         id, order_id = len(self._rows), payload["order_id"]
-        self._recorder.note(
-            "insert", f"inserts outbox-{id} for order {order_id}, without committing yet", (id, order_id)
-        )
+        description = f"inserts outbox-{id} for order {order_id}, without committing yet"
+        self._recorder.note("insert", description, (id, order_id, customer_name(payload)))
         return id
 
     def commit(self, id: int) -> None:

@@ -6,8 +6,7 @@ from typing import Any
 from lessons.authoring.moment import Moment
 from lessons.simulation import facts
 from lessons.simulation.narration import capitalize, join_names
-
-CUSTOMERS = {1001: "Ada", 1002: "Bola"}
+from lessons.simulation.services import customer_name
 
 Row = dict[str, Any]
 
@@ -28,6 +27,26 @@ def message_for(moment: Moment, order_id: int) -> Row | None:
     return next((row for row in rows(moment, "outbox").values() if order_of(row) == order_id), None)
 
 
+def customers(moment: Moment) -> dict[int, str]:
+    """Return the customer's name for each order that has been saved or has a message, by order ID."""
+    notes = (note.value for note in moment.facts(facts.Noted, topic="insert") if isinstance(note.value, tuple))
+    payloads = [
+        *(fact.payload for fact in moment.facts(facts.Enqueued)),
+        *(json.loads(row["payload"]) for row in rows(moment, "outbox").values()),
+    ]
+    return (
+        {id: customer_name(row) for id, row in rows(moment, "orders").items()}
+        | {order_id: name for _, order_id, name in notes}
+        | {payload["order_id"]: customer_name(payload) for payload in payloads}
+    )
+
+
+def has_message(moment: Moment, order_id: int) -> bool:
+    """Return whether an order's message has reached the outbox or the queue."""
+    is_enqueued = any(fact.payload.get("order_id") == order_id for fact in moment.facts(facts.Enqueued))
+    return is_enqueued or message_for(moment, order_id) is not None
+
+
 def cursor(moment: Moment) -> int:
     """Return the highest outbox ID that has been published, or 0."""
     return max((id for id in rows(moment, "outbox") if moment.steps(facts.Enqueued, job=f"outbox-{id}")), default=0)
@@ -37,30 +56,34 @@ def caption(moment: Moment) -> str | None:
     """Describe a step in terms of orders and outbox rows."""
     actor = capitalize(moment.fact.actor)
     match moment.fact:
-        case facts.RowsWritten(table="orders", rows=((_, id, _),)):
+        case facts.RowsWritten(table="orders", verb="insert", rows=((_, id, _),)):
             if moment.state.uncommitted:
-                return f"{actor} inserts {CUSTOMERS[id]}'s order {id}. The row is pending until the commit."
-            return f"{actor} saves {CUSTOMERS[id]}'s order {id} and commits."
-        case facts.RowsWritten(verb="insert", rows=((_, id, _),)):
+                return f"{actor} inserts {customers(moment)[id]}'s order {id}. The row is pending until the commit."
+            return f"{actor} saves {customers(moment)[id]}'s order {id} and commits."
+        case facts.RowsWritten(table="outbox", verb="insert", rows=((_, id, _),)):
             order_id = order_of(rows(moment, "outbox")[id])
             if moment.state.uncommitted:
-                return f"{actor} inserts outbox-{id}, the message for order {order_id}, in the same transaction."
+                return f"{actor} inserts outbox-{id}, the message for order {order_id}. It's pending until the commit."
+            if not moment.steps(facts.Noted, topic="insert"):
+                return f"{actor} saves outbox-{id}, the message for order {order_id}, and commits."
             return f"The transaction for order {order_id} commits, so the relay can now see outbox-{id}."
-        case facts.RowsWritten(verb="delete", rows=((_, id, _),)):
+        case facts.RowsWritten(table="outbox", verb="delete", rows=((_, id, _),)):
             return f"{actor} discards outbox-{id}."
-        case facts.RowsWritten() as update:
+        case facts.RowsWritten(table="outbox", verb="update", rows=(_, *_)) as update:
             return f"{actor} {_describe_update(moment, update)}."
         case facts.Committed(actor="checkout"):
-            return f"Checkout commits. Order {max(rows(moment, 'orders'))} and its message are saved atomically."
-        case facts.Committed():
+            saved = dict(moment.at(moment.number - 1).state.uncommitted.get("database", ()))
+            if saved.keys() == {"orders", "outbox"}:
+                return f"Checkout commits. Order {saved['orders']} and its message are saved atomically."
+        case facts.Committed(actor="the relay", wrote=True):
             return f"{actor} commits its claim, so that other relays skip those rows."
         case facts.RowsRead(table="outbox") as query:
             return f"{actor} {_describe_poll(moment, query)}."
         case facts.RowsRead(table="orders", actor="the worker"):
-            result = "and finds it" if rows(moment, "orders") else "which isn't saved yet"
-            return f"The worker looks up the order, {result}."
+            result = " and finds it" if rows(moment, "orders") else ", which isn't saved yet"
+            return f"The worker looks up the order{result}."
         case facts.RowsRead(table="orders"):
-            return f"The database has saved orders {join_names([str(id) for id in rows(moment, 'orders')])}."
+            return f"The program lists the saved orders: {join_names([str(id) for id in rows(moment, 'orders')]) or 'none'}."
         case facts.Enqueued(actor="the relay"):
             again = " again. The queue has forgotten that ID, so it adds a new job"
             is_repeat = len(moment.steps(facts.Enqueued, job=moment.step.job)) > 1

@@ -25,10 +25,20 @@ def test_the_order_and_its_message_are_pending_until_the_commit():
     run = contents.scenario("outbox").play()
 
     def pending(step):
-        database = next(box for box in run.scenario.diagram(run.at(step)).boxes if box.id == "database")
-        return [card.label for column in database.columns for card in column if card.tone == "pending"]
+        boxes = run.scenario.diagram(run.at(step)).boxes
+        return [card.label for box in boxes for card in box.cards if card.tone == "pending"]
 
     assert (pending("rows-pending"), pending("commit")) == (["1002", "outbox-1"], [])
+
+
+@pytest.mark.parametrize(
+    ("crash", "title", "sent"),
+    [("before-commit", "One transaction: rolled back", []), ("after-commit", "One transaction: committed", ["Ada"])],
+)
+def test_the_last_frame_shows_what_became_of_the_transaction(crash, title, sent):
+    run = contents.scenario("outbox/one-transaction").play(crash=crash)
+    assert [zone.title for zone in run.scenario.diagram(run.end).zones] == [title]
+    assert recipients("outbox/one-transaction", crash=crash) == sent
 
 
 def test_a_job_enqueued_before_its_order_needs_a_retry():
@@ -37,9 +47,9 @@ def test_a_job_enqueued_before_its_order_needs_a_retry():
 
 
 def test_a_relay_crash_duplicates_a_receipt_once_the_queue_has_forgotten_the_id():
-    assert recipients("outbox/relay-crash") == ["Bola", "Bola"]
-    assert recipients("outbox/relay-crash", worker="slow") == ["Bola"]
-    assert recipients("outbox/relay-crash", queue="hardened") == ["Bola"]
+    assert recipients("outbox/relay-crash") == ["Ada", "Ada"]
+    assert recipients("outbox/relay-crash", worker="slow") == ["Ada"]
+    assert recipients("outbox/relay-crash", queue="hardened") == ["Ada"]
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,43 @@
+"""The goals in the chapter on the transactional outbox."""
+
+from lessons.authoring.goals import Goal
+from lessons.authoring.moment import Moment
+from lessons.chapters.c07_outbox.tables import rows
+from lessons.simulation import facts
+
+
+def extra_receipts(end: Moment) -> int:
+    """Return how many more receipts were sent than orders were saved. A lost receipt makes it negative."""
+    return len(end.steps(facts.SideEffect, kind="receipt")) - len(rows(end, "orders"))
+
+
+GOALS = [
+    Goal(
+        id="lose-a-receipt",
+        title="Save Ada's order, but lose her receipt.",
+        hint="When does the database know about the order while the queue doesn't?",
+        explanation="The message existed only in checkout's memory, so the crash left no trace of it to retry.",
+        is_reached=lambda end: extra_receipts(end) < 0,
+        solution={"crash": "before-enqueue"},
+    ),
+    Goal(
+        id="crash-the-outbox",
+        title="Try every crash point. Can you still lose a receipt?",
+        hint="Look for a crash that leaves a row in one table but not in the other.",
+        explanation=(
+            "No crash can separate the two rows. Before the commit, neither is saved. "
+            "After the commit, the relay doesn't need checkout."
+        ),
+        is_reached=lambda end: extra_receipts(end) == 0,
+        every_point=True,
+        solution={},
+    ),
+    Goal(
+        id="duplicate-from-the-relay",
+        title="Make Ada get two receipts.",
+        hint="The relay writes to two systems too. What does it find when it restarts?",
+        explanation="The message was published but not marked as sent, so the restarted relay published it again.",
+        is_reached=lambda end: extra_receipts(end) > 0,
+        solution={"crash": "before-update-outbox"},
+    ),
+]
