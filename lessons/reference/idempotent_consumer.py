@@ -62,7 +62,9 @@ def mark_processed(db: sqlite3.Connection, message_id: str, now_ms: int) -> bool
     """
     rows = db.execute(
         """
-        INSERT INTO processed_messages (message_id, processed_at_ms) VALUES (?, ?)
+        INSERT INTO processed_messages
+            (message_id, processed_at_ms)
+        VALUES (?, ?)
         ON CONFLICT DO NOTHING
         RETURNING message_id
         """,

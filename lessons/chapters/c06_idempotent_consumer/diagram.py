@@ -188,10 +188,10 @@ def _processed_box(moment: Moment) -> Box:
 
 def _transaction_zone(moment: Moment) -> Zone:
     if moment.state.uncommitted:
-        return Zone("transaction", "Transaction: open", "pending")
+        return Zone("transaction", "Transaction open", "pending")
     rollback, claim = moment.latest(facts.RolledBack), moment.latest(facts.Claimed)
     if rollback and not (claim and claim.number > rollback.number):
-        return Zone("transaction", "Transaction: rolled back", "bad")
+        return Zone("transaction", "Transaction rolled back", "bad")
     if isinstance(moment.fact, facts.Committed):
-        return Zone("transaction", "Transaction: committed", "good")
+        return Zone("transaction", "Transaction committed", "good")
     return Zone("transaction", "One transaction")

@@ -26,6 +26,8 @@ def compare_consumers(moment: Moment) -> Outcome:
 
 def expect_one_credit(moment: Moment) -> Outcome:
     points, expected = balance(moment, ADA), earned(moment)
+    if not moment.steps(facts.Enqueued):
+        return Outcome("bad" if moment.finished else "pending", "Nothing enqueued", "No payment was enqueued.")
     if points > expected:
         summary = f"Ada has {points:,} points instead of {expected:,}."
         if points == 2 * expected:

@@ -16,12 +16,12 @@ CHECKOUT, RELAY, WORKER = "checkout", "the relay", "the worker"
 
 
 @lru_cache(16)
-def _layouts(inboxes: tuple[str, ...]) -> tuple[Layout, Layout]:
+def _layouts(inboxes: tuple[str, ...], has_outbox: bool = True) -> tuple[Layout, Layout]:
     """Return the wide and the tall layout, with room for the inboxes of one or two customers."""
     wide: dict[str, Area] = {
         CHECKOUT: (0, 14, 196, 44),
         "database": (0, 112, 346, 188),
-        "orders": (6, 142, 160, 152),
+        "orders": (6, 142, 160 if has_outbox else 334, 152),
         "outbox": (172, 142, 168, 152),
         "jobs": (356, 0, 240, 140),
         RELAY: (416, 214, 120, 62),
@@ -30,7 +30,7 @@ def _layouts(inboxes: tuple[str, ...]) -> tuple[Layout, Layout]:
     tall: dict[str, Area] = {
         CHECKOUT: (150, 0, 196, 42),
         "database": (22, 70, 338, 180),
-        "orders": (26, 98, 160, 148),
+        "orders": (26, 98, 160 if has_outbox else 330, 148),
         "outbox": (190, 98, 166, 148),
         "jobs": (0, 282, 178, 130),
         RELAY: (244, 282, 116, 60),
@@ -64,7 +64,13 @@ def draw_dual_write(moment: Moment) -> Diagram:
     diagram = draw_outbox(moment)
     boxes = [box for box in diagram.boxes if box.id not in ("outbox", RELAY)]
     wires = [wire for wire in diagram.wires if wire.source != RELAY]
-    return replace(diagram, boxes=boxes, wires=[*wires, _direct_wire(moment)])
+    layouts = _layouts(_inbox_owners(moment), has_outbox=False)
+    return Diagram(*layouts, boxes, [*wires, _direct_wire(moment)], diagram.zones)
+
+
+def draw_relay(moment: Moment) -> Diagram:
+    """Leave out checkout's transaction, which doesn't cover what the relay does."""
+    return replace(draw_outbox(moment), zones=[Zone("database", "Database")])
 
 
 def draw_late_commit(moment: Moment) -> Diagram:
@@ -144,7 +150,8 @@ def draw_enqueue_first(moment: Moment) -> Diagram:
 
 
 def draw_outbox(moment: Moment) -> Diagram:
-    names = _inbox_owners(moment)
+    owners = _inbox_owners(moment)
+    names = [name for name in owners if name == owners[0] or name in tables.customers(moment).values()]
     boxes = [
         components.process_box(moment, CHECKOUT),
         _table_box(moment, "orders", _order_card),
@@ -162,19 +169,19 @@ def draw_outbox(moment: Moment) -> Diagram:
         *components.worker_wires(moment, WORKER),
         *(components.effect_wire(moment, WORKER, name) for name in names),
     ]
-    return Diagram(*_layouts(names), boxes, wires, [_database_zone(moment)])
+    return Diagram(*_layouts(owners), boxes, wires, [_database_zone(moment)])
 
 
 def _database_zone(moment: Moment) -> Zone:
     """Draw the boundary around both tables, with the state of checkout's transaction."""
     begun, commits = moment.steps(facts.TransactionBegun, actor=CHECKOUT), moment.steps(facts.Committed, actor=CHECKOUT)
     if begun and moment.steps(facts.RolledBack):
-        return Zone("database", "One transaction: rolled back", "bad")
+        return Zone("database", "One transaction, rolled back", "bad")
     if len(begun) > len(commits):
-        return Zone("database", "One transaction: open", "pending")
+        return Zone("database", "One transaction, open", "pending")
     if commits and (commits[-1] is moment.step or len(commits) == len(tables.rows(moment, "orders"))):
         per_order = len(commits) > 1
-        return Zone("database", "One transaction per order" if per_order else "One transaction: committed", "good")
+        return Zone("database", "One transaction per order" if per_order else "One transaction, committed", "good")
     return Zone("database", "Database")
 
 

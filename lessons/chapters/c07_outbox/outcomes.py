@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from lessons.authoring.moment import Moment
 from lessons.authoring.outcome import Outcome, expect_count, expect_one_receipt
-from lessons.chapters.c07_outbox.tables import cursor, customers, has_message, order_of, rows
+from lessons.chapters.c07_outbox.tables import cursor, customers, has_message, message_for, order_of, rows
 from lessons.simulation import facts
 from lessons.simulation.narration import join_names, plural, times
 from lessons.simulation.recording import Step
@@ -83,7 +83,7 @@ def after_held_row(moment: Moment) -> Outcome:
     label = f"{len(published)} of {len(rows(moment, 'outbox'))} published"
     if not moment.finished:
         return Outcome("pending", label, f"The relay should publish {oldest} first.", evidence)
-    if len(published) != len(rows(moment, "outbox")):
+    if not published or len(published) != len(rows(moment, "outbox")):
         return Outcome("bad", label, f"The relay published {order or 'nothing'}.", evidence)
     return Outcome("good", "In order", f"The relay published {order} in order.", evidence)
 
@@ -109,16 +109,21 @@ def find_parking(moment: Moment) -> Step | None:
 
 
 def _expect_every_receipt(moment: Moment, reason: str, evidence: Iterable[Step | None]) -> Outcome:
-    """Expect one receipt for each order. `reason` is appended to the summary if a receipt is missing."""
+    """Expect one receipt for each order. `reason` explains a message that never reached the queue."""
     names = customers(moment)
     receipts = moment.facts(facts.SideEffect, kind="receipt")
     counts = Counter(receipt.key for receipt in receipts)
-    sentences = [
-        f"{name} got the receipt for order {id}{'' if counts[str(id)] == 1 else f' {times(counts[str(id)])}'}."
-        if counts[str(id)]
-        else f"{name}'s receipt was never sent.{reason}"
-        for id, name in names.items()
-    ]
+    sentences = []
+    for id, name in names.items():
+        count, message = counts[str(id)], message_for(moment, id)
+        if count:
+            sentences.append(f"{name} got the receipt for order {id}{f' {times(count)}' if count > 1 else ''}.")
+        elif reason and not any(fact.payload.get("order_id") == id for fact in moment.facts(facts.Enqueued)):
+            sentences.append(f"{name}'s receipt was never sent.{reason}")
+        elif message and message["sent_at_ms"] is None and not reason:
+            sentences.append(f"{name}'s message is still in the outbox.")
+        else:
+            sentences.append(f"{name}'s receipt was never sent.")
     summary = " ".join(sentences) or "No order was saved."
     outcome = expect_count(moment, "receipt", len(receipts), len(names) or 1, summary, evidence)
     if outcome.status != "bad" and any(receipt.count > 1 for receipt in receipts):  # It can hide a missing receipt.

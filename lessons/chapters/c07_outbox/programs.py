@@ -71,11 +71,11 @@ def send_receipts(queue, mailer):
 def dual_write_and_outbox(db, queue, publish, clock, mailer):
     with process("checkout"):
         try:
-            place_order_naive(db, publish, ADA["order_id"], ADA["email"])
+            place_order_naive(db, publish, 1001, "ada@example.com")
         except QueueUnreachable as error:
             print("naive: order saved, then", error)
 
-        place_order_with_outbox(db, BOLA["order_id"], BOLA["email"])
+        place_order_with_outbox(db, 1002, "bola@example.com")
         print("outbox: order and message saved together")
 
     run_relay_three_times(db, publish, clock)

@@ -92,8 +92,8 @@ class RejectionSettings:
 
 def run_rejection(settings: RejectionSettings, recorder: Recorder) -> None:
     db, queue = create_tables(recorder, hardened_outbox.SCHEMA), make_queue(recorder)
-    programs.checkout_with_outbox(db, programs.ADA)
-    programs.checkout_with_outbox(db, programs.BOLA)
+    outbox.place_order_with_outbox(db, 1001, "ada@example.com")
+    outbox.place_order_with_outbox(db, 1002, "bola@example.com")
     broker = Broker(recorder, queue.enqueue, too_large=("outbox-1",))
     recorder.play(programs.rejected_row, db, queue, broker, recorder.clock, Mailer(recorder), settings.operator)
 
@@ -108,7 +108,7 @@ class HeldRowSettings:
 
 def run_held_row(settings: HeldRowSettings, recorder: Recorder) -> None:
     db, queue = create_tables(recorder, hardened_outbox.SCHEMA), recorder.faults.wrap(make_queue(recorder))
-    programs.checkout_with_outbox(db, programs.ADA)
+    outbox.place_order_with_outbox(db, 1001, "ada@example.com")
     relay = hardened_outbox.relay_outbox if settings.relay == "claims" else outbox.relay_outbox
     recorder.play(programs.order_between_relay_runs, db, queue, recorder.clock, Mailer(recorder), relay)
 
@@ -147,7 +147,7 @@ SCENARIOS = [
             "marked-sent": first(facts.RowsWritten, verb="update"),
             "first-receipt": first(facts.SideEffect),
         },
-        controls=[Control("outage"), Control("ada")],
+        controls=[Control("outage")],
     ),
     Scenario(
         name="dual-write",
@@ -204,7 +204,7 @@ SCENARIOS = [
         intro="Ada is about to order, and her receipt goes through the outbox.",
         Params=RelayCrashSettings,
         run=run_relay_crash,
-        diagram=diagram.draw_outbox,
+        diagram=diagram.draw_relay,
         outcome=outcomes.after_relay_crash,
         caption=tables.caption,
         key_steps={
@@ -216,7 +216,7 @@ SCENARIOS = [
             "duplicate-ignored": first(facts.DuplicateIgnored),
             "second-receipt": nth(2, facts.SideEffect),
         },
-        controls=[Control("worker"), Control("queue")],
+        controls=[Control("worker")],
     ),
     Scenario(
         name="rejected-row",
@@ -242,7 +242,7 @@ SCENARIOS = [
         intro="Ada's message is in the outbox, and Bola is about to order. There is only one relay.",
         Params=HeldRowSettings,
         run=run_held_row,
-        diagram=diagram.draw_outbox,
+        diagram=diagram.draw_relay,
         outcome=outcomes.after_held_row,
         caption=tables.caption,
         key_steps={

@@ -1,6 +1,7 @@
 """The orders and outbox tables at a moment, and captions for the statements that use them."""
 
 import json
+from collections.abc import Mapping
 from typing import Any
 
 from lessons.authoring.moment import Moment
@@ -30,7 +31,7 @@ def message_for(moment: Moment, order_id: int) -> Row | None:
 def customers(moment: Moment) -> dict[int, str]:
     """Return the customer's name for each order that has been saved or has a message, by order ID."""
     notes = (note.value for note in moment.facts(facts.Noted, topic="insert") if isinstance(note.value, tuple))
-    payloads = [
+    payloads: list[Mapping[str, Any]] = [
         *(fact.payload for fact in moment.facts(facts.Enqueued)),
         *(json.loads(row["payload"]) for row in rows(moment, "outbox").values()),
     ]
@@ -83,7 +84,8 @@ def caption(moment: Moment) -> str | None:
             result = " and finds it" if rows(moment, "orders") else ", which isn't saved yet"
             return f"The worker looks up the order{result}."
         case facts.RowsRead(table="orders"):
-            return f"The program lists the saved orders: {join_names([str(id) for id in rows(moment, 'orders')]) or 'none'}."
+            saved_ids = join_names([str(id) for id in rows(moment, "orders")])
+            return f"The program lists the saved orders: {saved_ids or 'none'}."
         case facts.Enqueued(actor="the relay"):
             again = " again. The queue has forgotten that ID, so it adds a new job"
             is_repeat = len(moment.steps(facts.Enqueued, job=moment.step.job)) > 1

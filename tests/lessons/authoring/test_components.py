@@ -14,4 +14,4 @@ def test_effect_wire_only_lights_up_for_its_own_service(service, expected):
 
 def test_a_pending_count_reads_as_progress_and_a_final_one_as_a_verdict():
     run = contents.scenario("outbox").play()
-    assert (run.outcome(1).label, run.outcome().label) == ("0 of 2 receipts so far", "1 receipt, expected 2")
+    assert (run.outcome("commit").label, run.outcome().label) == ("0 of 2 receipts so far", "1 receipt, expected 2")

@@ -33,7 +33,7 @@ def test_the_order_and_its_message_are_pending_until_the_commit():
 
 @pytest.mark.parametrize(
     ("crash", "title", "sent"),
-    [("before-commit", "One transaction: rolled back", []), ("after-commit", "One transaction: committed", ["Ada"])],
+    [("before-commit", "One transaction, rolled back", []), ("after-commit", "One transaction, committed", ["Ada"])],
 )
 def test_the_last_frame_shows_what_became_of_the_transaction(crash, title, sent):
     run = contents.scenario("outbox/one-transaction").play(crash=crash)
