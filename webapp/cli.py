@@ -205,7 +205,7 @@ def _list(args: argparse.Namespace) -> int:
     from lessons.authoring import params
     from lessons.catalog import contents
     from webapp.playground.fields import FIELDS
-    from webapp.playground.presets import PRESETS
+    from webapp.playground.products import PRESET_NAMES
 
     for scenario in contents.scenarios():
         print(f"{scenario.slug}  {scenario.title}")
@@ -214,7 +214,7 @@ def _list(args: argparse.Namespace) -> int:
             print(f"  {setting:28}  {allowed}")
         print()
     print("playground  Your own system")
-    print(f"  {'preset=':28}  one of {', '.join(PRESETS)}")
+    print(f"  {'preset=':28}  one of {', '.join(PRESET_NAMES)}")
     for name, field in FIELDS.items():
         print(f"  {f'{name}={field.default_text}':28}  {field.allowed}")
     return 0
@@ -256,20 +256,23 @@ def _run(args: argparse.Namespace) -> int:
 def _run_playground(args: argparse.Namespace) -> int:
     from lessons.authoring import params
     from lessons.playground.simulation import simulate
+    from webapp.playground.examples import OPENING_QUERY
     from webapp.playground.export import text_lines
-    from webapp.playground.presets import EXAMPLES
     from webapp.playground.settings_parser import parse_setup
+    from webapp.playground.trials import find_fixes
 
     try:
-        setup = parse_setup(_parse_assignments(args.params) or EXAMPLES[0].settings)
+        setup = parse_setup(_parse_assignments(args.params) or OPENING_QUERY)
     except params.ValidationError as error:
         raise CommandError(str(error)) from None
 
     def show_progress(fraction: float) -> None:
         print(f"{fraction:4.0%}", end="\r", file=sys.stderr, flush=True)
 
-    result = simulate(setup.settings, on_progress=show_progress if sys.stderr.isatty() else None)
-    sys.stdout.writelines(text_lines(result, setup.preset, args.steps))
+    on_progress = show_progress if sys.stderr.isatty() else None
+    result = simulate(setup.settings, on_progress=on_progress)
+    offers = find_fixes(setup, result, on_progress=on_progress)
+    sys.stdout.writelines(text_lines(setup, result, offers, args.steps))
     return 0
 
 

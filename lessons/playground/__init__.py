@@ -8,6 +8,8 @@ producers    bursts, arrival rates and schedulers
 broker       named queues, leases and retries
 workers      slots, prefetching, crashes and deploys
 delivery     one run of a job: acks, heartbeats, timeouts and failures
+batch        deliveries that are acked together, and can fail together
+blocking     jobs that stop everything else on their worker
 provider     side effects, outages, rate limits and duplicate protection
 monitor      takes a bounded number of snapshots
 results      what a run returns

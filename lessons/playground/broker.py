@@ -16,7 +16,7 @@ from lessons.playground.event_loop import EventLoop, Timer
 from lessons.playground.jobs import Job, Ledger
 from lessons.playground.monitor import Monitor
 from lessons.playground.results import Event, ExpiryReason, JobView, QueueView
-from lessons.playground.settings import DAY, UNLIMITED_REDELIVERIES, Settings
+from lessons.playground.settings import DAY, UNLIMITED, Settings
 from lessons.reference.backoff import Backoff, round_half_up
 from lessons.reference.hardened_queue import Duplicate, HardenedQueue, Policy
 from lessons.reference.job_queue import QueueOptions
@@ -24,6 +24,8 @@ from lessons.reference.job_queue import QueueOptions
 FOREVER_MS = 10_000 * DAY
 JOBS_IN_VIEW = 5
 LATE_ACKS_IN_A_LOOP = 10
+STILL_AT_WORK: tuple[ExpiryReason, ...] = ("held", "prefetched", "running", "blocked")
+"""The reasons for which a lease expires although its worker is still going to finish the job."""
 
 
 @dataclass(slots=True, eq=False)
@@ -31,6 +33,8 @@ class Message:
     """A job's entry in a queue."""
 
     id: str
+    first_id: str
+    """The ID that the consumer sees. It stays the same when a worker enqueues the job again to retry it."""
     job: Job
     queue: "NamedQueue"
     due_at_ms: int
@@ -44,6 +48,7 @@ class Message:
     """When the lease really ends. With periodic checks, the queue only notices later, at `until_ms`."""
     expiry_reason: ExpiryReason = "running"
     """What would be to blame if the lease expired now."""
+    last_expiry_reason: str = ""
     token: str = ""
     """The token of the latest delivery, or "" once that delivery has been settled."""
     state: Literal["waiting", "delayed", "leased", "removed"] = "removed"
@@ -79,13 +84,8 @@ def make_backoff(settings: Settings, random: Random) -> Backoff:
     """Return the function that gives the retry delay, in ms, after a number of failures."""
 
     def delay_ms(failures: int) -> int:
-        full_ms = settings.backoff_ms
-        if settings.retry == "exponential":
-            full_ms = min(settings.backoff_cap_ms, full_ms << (failures - 1))
-        elif settings.retry == "polynomial":
-            full_ms += (failures - 1) ** 4 * 1_000
         random_share = {"none": 0, "equal": 0.5, "full": 1}[settings.jitter]
-        return round_half_up(full_ms * (1 - random_share * random.random()))
+        return round_half_up(settings.retry_delay_ms(failures) * (1 - random_share * random.random()))
 
     return delay_ms
 
@@ -111,16 +111,17 @@ class Broker:
             name: NamedQueue(name, HardenedQueue(loop.clock, options, policy)) for name in settings.queue_names
         }
 
-    def enqueue(self, job: Job, id: str | None = None, delay_ms: int = 0, failures: int = 0) -> bool:
+    def enqueue(self, job: Job, id: str | None = None, delay_ms: int = 0) -> bool:
         """Add a message for a job. Returns False if the queue ignores it because it knows the ID."""
-        queue = self.queues[job.type.queue]
-        id = id or f"generated:{next(self._ids)}"
-        hidden_ms = 0 if self.settings.hold_delayed else delay_ms
-        if isinstance(queue.store.enqueue(job.type.name, {}, id, hidden_ms), Duplicate):
-            return False
-        self.ledger.add_copy(job)
-        self._make_ready(Message(id, job, queue, self.loop.now_ms + delay_ms, failures), hidden_ms)
-        return True
+        id = id or self._generate_id()
+        deduplicates = self.settings.traits.always_deduplicates or self.settings.dedup_window_ms != 0
+        stored_id = id if deduplicates else self._generate_id()
+        return self._add(Message(stored_id, id, job, self.queues[job.type.queue], self.loop.now_ms + delay_ms, 0))
+
+    def enqueue_copy(self, message: Message, delay_ms: int, failures: int) -> None:
+        """Enqueue a job again, as a worker must if it has already acked the message."""
+        due_at_ms = self.loop.now_ms + delay_ms
+        self._add(Message(self._generate_id(), message.first_id, message.job, message.queue, due_at_ms, failures))
 
     def can_deliver(self, queue: NamedQueue) -> bool:
         """Return whether a claim would succeed. An ordered queue only ever delivers its first message."""
@@ -172,7 +173,7 @@ class Broker:
             return
         message.last_missed_lease = message.expired_leases
         message.late_acks += 1
-        if message.late_acks >= LATE_ACKS_IN_A_LOOP and self.settings.redeliveries >= UNLIMITED_REDELIVERIES:
+        if message.late_acks >= LATE_ACKS_IN_A_LOOP and self.settings.redeliveries >= UNLIMITED:
             self.looping_job = self.looping_job or message.job.name
 
     def retry(self, message: Message, error: str) -> int:
@@ -186,7 +187,7 @@ class Broker:
     def retry_as_new_message(self, message: Message) -> int:
         """Enqueue a failed job again, as workers must once they have acked it. Returns the retry delay in ms."""
         delay_ms = self._backoff(message.failures + 1)
-        self.enqueue(message.job, delay_ms=delay_ms, failures=message.failures + 1)
+        self.enqueue_copy(message, delay_ms, message.failures + 1)
         return delay_ms
 
     def release(self, message: Message, token: str) -> bool:
@@ -201,6 +202,17 @@ class Broker:
         self.ledger.record_dead_letter(message.job)
         message.queue.store.fail(message.token, error, permanent=True)
         self._remove(message)
+
+    def _generate_id(self) -> str:
+        return f"generated:{next(self._ids)}"
+
+    def _add(self, message: Message) -> bool:
+        hidden_ms = 0 if self.settings.hold_delayed else message.due_at_ms - self.loop.now_ms
+        if isinstance(message.queue.store.enqueue(message.job.type.name, {}, message.id, hidden_ms), Duplicate):
+            return False
+        self.ledger.add_copy(message.job)
+        self._make_ready(message, hidden_ms)
+        return True
 
     def _align_lease(self, queue: NamedQueue) -> None:
         """Stretch the next lease to the first periodic check after it expires, when the expiry is noticed."""
@@ -219,10 +231,12 @@ class Broker:
     def _expire_lease(self, message: Message) -> None:
         self.ledger.counts.expired_leases += 1
         message.expired_leases += 1
-        reason = message.expiry_reason
+        reason = message.last_expiry_reason = message.expiry_reason
+        if reason in STILL_AT_WORK:
+            message.job.repeat_reason = reason
         if message.expired_leases > self.settings.redeliveries:
             self.dead_letter(message, "lease expired")
-            self.monitor.report(Event("dead", message.job.name, number=message.deliveries, reason=reason))
+            self.monitor.report(Event("exhausted", message.job.name, number=message.deliveries, reason=reason))
         else:
             self._move(message, "waiting")
             self.monitor.report(Event("lease-expired", message.job.name, reason=reason))

@@ -1,41 +1,50 @@
 """One delivery of a job to a worker, from the claim until the ack, the failure or the crash."""
 
-from typing import TYPE_CHECKING
+from collections.abc import Callable
+from typing import Literal, Protocol
 
-from lessons.playground.broker import Message
+from lessons.playground.blocking import Blocking
+from lessons.playground.broker import Broker, Message
 from lessons.playground.event_loop import Timer
-from lessons.playground.results import Event, EventKind, ExpiryReason, JobView
+from lessons.playground.provider import Call, Provider
+from lessons.playground.results import Error, Event, EventKind, ExpiryReason, Interruption, JobView
 
-if TYPE_CHECKING:
-    from lessons.playground.workers import Worker
+
+class Host(Protocol):
+    """The worker, as far as a delivery needs to know it."""
+
+    name: str
+    blocking: Blocking
+
+    def end_run(self, delivery: "Delivery", error: Error | None) -> None: ...
+    def free_slot(self, delivery: "Delivery") -> None: ...
+    def forget(self, delivery: "Delivery") -> None: ...
+    def crash(self, culprit: str = "") -> None: ...
 
 
 class Delivery:
-    def __init__(self, message: Message, worker: "Worker") -> None:
+    """A delivery may wait (`hold`, `prefetch`), then runs (`start`), and is then reported to the queue (`settle`).
+
+    `interrupt`, `requeue` and `discard` end it early.
+    """
+
+    def __init__(self, message: Message, worker: Host, broker: Broker, provider: Provider) -> None:
         self.message = message
         self.job = message.job
         self.token = message.token
         self.number = message.deliveries
         self.worker = worker
-        self.broker, self.provider = worker.pool.broker, worker.pool.provider
-        self.settings, self.loop, self.ledger = self.broker.settings, self.broker.loop, self.broker.ledger
+        self.broker, self.provider = broker, provider
+        self.settings, self.loop, self.ledger = broker.settings, broker.loop, broker.ledger
 
-        self.since_ms = self.loop.now_ms
-        self.timer: Timer | None = None
-        """Fires when a held job is due, or when a running job ends."""
-        self.waited = False
-        """Whether the job was held or prefetched before it started."""
-        self.is_surplus = False
-        """Whether the worker will drop the job instead of starting it."""
-        self._heartbeat: Timer | None = None
+        self.waited_as: Literal["held", "prefetched", "discarded"] | None = None
+        self._claimed_ms = self.since_ms = self.loop.now_ms
         self._acked = False
-        self._calling = False
-        self._will_fail = False
-        self.ledger.add_copy(self.job)
-
-    def report(self, kind: EventKind, ms: int = 0, reason: str = "") -> None:
-        event = Event(kind, self.job.name, self.worker.name, self.job.type.queue, self.number, ms, reason)
-        self.broker.monitor.report(event)
+        self._call: Call | None = None
+        self._timer: Timer | None = None
+        """Fires when a held job is due, or when a running job ends."""
+        self._heartbeat: Timer | None = None
+        self.ledger.record_claim(self.job)
 
     def view(self, state: str) -> JobView:
         until_ms = {"running": self.since_ms + self.job.duration_ms, "held": self.message.due_at_ms}.get(state)
@@ -46,169 +55,250 @@ class Delivery:
         if self.token == self.message.token:
             self.message.expiry_reason = reason
 
+    # Waiting
+
+    def hold(self, on_due: Callable[["Delivery"], None]) -> None:
+        """Wait in the worker's memory until the job is due."""
+        self.waited_as = "held"
+        self._timer = self.loop.call_at(self.message.due_at_ms, on_due, self)
+        self.blame(self.waited_as)
+        self._report("hold", ms=self.message.due_at_ms - self.loop.now_ms)
+
+    def prefetch(self) -> None:
+        self.waited_as = "discarded" if self.settings.drop_prefetched else "prefetched"
+        self.blame(self.waited_as)
+        self._report("prefetch")
+
     def ack_early(self) -> None:
-        self._acked = True
-        if self.broker.ack(self.message, self.token):
-            self.report("early-ack", reason=self.settings.ack)
+        if self._ack():
+            self._report("early-ack", reason=self.settings.ack)
         elif self.message.state != "removed":
-            self.report("stale-ack")
+            self._report("stale-ack")
+        self._acked = True
+
+    # Running
 
     def start(self) -> None:
         """Run the job. However it ends, it ends in a timer, so a worker never starts one job from inside another."""
         job, settings, now_ms = self.job, self.settings, self.loop.now_ms
         self.since_ms = now_ms
-        if settings.expiry_ms is not None and now_ms - job.created_at_ms - job.type.delay_ms > settings.expiry_ms:
-            self.timer = self.loop.call_later(0, self._expire, urgent=True)
+        overdue_ms = now_ms - job.created_at_ms - job.type.delay_ms
+        if settings.expiry_ms is not None and overdue_ms > settings.expiry_ms:
+            self._end_in(0, self._expire, overdue_ms)
             return
         self.ledger.record_start(job, now_ms)
         if job.starts > 1:
             self.broker.monitor.report(Event("restart", job.name, self.worker.name, number=job.starts))
         elif self.broker.monitor.detailed:
-            self.report("start", ms=now_ms - job.created_at_ms - job.type.delay_ms)
+            self._report("start", ms=overdue_ms)
         if settings.ack == "start":
             self.ack_early()
 
-        if settings.protection in ("check", "consumer") and self.provider.is_processed(job):
-            self.timer = self.loop.call_later(0, self._skip, urgent=True)
+        # If the side effect is only the job's first step, the other steps still have to run.
+        is_done = self.provider.is_processed(self.message) and (
+            settings.effect != "start" or settings.protection == "check"
+        )
+        if is_done and settings.protection != "key":
+            self._end_in(0, self._skip)
         elif now_ms - job.created_at_ms < settings.data_lag_ms:
-            self.timer = self.loop.call_later(0, self._fail, "not-found", urgent=True)
+            self._end_in(0, self._end_run, "not-found")
         elif rejection := self.provider.begin_call(job):
-            self.timer = self.loop.call_later(0, self._fail, rejection, urgent=True)
-        elif self.provider.is_processed(job):
+            self._end_in(0, self._end_run, rejection)
+        elif is_done:
             self.provider.end_call(job)  # The provider knows the idempotency key, and returns the first result.
-            self.timer = self.loop.call_later(0, self._skip, urgent=True)
+            self._end_in(0, self._skip)
         else:
             self._work()
 
-    def interrupt(self) -> None:
-        """Stop without telling the queue, as a killed process does."""
-        self.blame("crashed")
-        self._close()
-        self._forget()
-
-    def discard(self) -> None:
-        """Drop a job that hasn't started, without telling the queue."""
-        self._close()
-        self.report("discard")
-        self._forget()
-
-    def requeue(self) -> None:
-        """Stop, and give the job back to the queue."""
-        self._close()
-        if self._acked:
-            delay_ms = max(0, self.message.due_at_ms - self.loop.now_ms)
-            released = self.broker.enqueue(self.job, delay_ms=delay_ms, failures=self.message.failures)
-        else:
-            released = self.broker.release(self.message, self.token)
-        if released:
-            self.report("release")
-        self._forget()
-
     def _work(self) -> None:
         job, settings = self.job, self.settings
-        if not self.waited or job.duration_ms > (settings.lease_ms or 0):
-            self.blame("blocked" if settings.heartbeat_ms and job.type.blocks_heartbeat else "running")
-        self._calling = True
-        self._will_fail = self.provider.will_fail(job)
-        if settings.effect == "start" and not self._will_fail:
-            self.provider.apply_effect(job, self.worker.name)
+        if not self.waited_as or job.duration_ms > (settings.lease_ms or 0):
+            self.blame("blocked" if job.type.blocks_heartbeat else "running")
+        self._call = Call(self.provider, self.message, self.worker.name)
         if settings.heartbeat_ms and not self._acked and not job.type.blocks_heartbeat:
-            self._heartbeat = self.loop.call_later(
-                settings.heartbeat_ms, self._renew, settings.heartbeat_ms, urgent=True
-            )
+            self._heartbeat = self.loop.call_later(settings.heartbeat_ms, self._unblocked, self._renew, urgent=True)
 
         runs_for_ms = job.duration_ms // 2 if job.type.kills_worker else job.duration_ms
         if settings.timeout_ms is not None and settings.timeout_ms < runs_for_ms:
-            self.timer = self.loop.call_later(settings.timeout_ms, self._fail, "timeout", urgent=True)
+            self._work_for(settings.timeout_ms, lambda: self._end_run("timeout"))
         elif job.type.kills_worker:
-            self.timer = self.loop.call_later(runs_for_ms, self.worker.crash, job.name)
+            self._timer = self.loop.call_later(runs_for_ms, self.worker.crash, job.name)
         else:
-            self.timer = self.loop.call_later(runs_for_ms, self._finish, urgent=True)
+            self._work_for(runs_for_ms, self._finish)
 
-    def _renew(self, interval_ms: int) -> None:
-        if self.broker.renew(self.message, self.token):
-            self._heartbeat = self.loop.call_later(interval_ms, self._renew, interval_ms, urgent=True)
-            self.report("renew")
+    def _work_for(self, duration_ms: int, then: Callable[[], None]) -> None:
+        if self.job.type.blocks_heartbeat:
+            self._end_in(self.worker.blocking.add(duration_ms), then)
+        else:
+            self._end_in(duration_ms, self._unblocked, then)
+
+    def _end_in(self, delay_ms: int, callback: Callable[..., None], *args: object) -> None:
+        self._timer = self.loop.call_later(delay_ms, callback, *args, urgent=True)
+
+    def _unblocked(self, action: Callable[[], None]) -> None:
+        """Do something now or, if other jobs are blocking the worker, when they have ended."""
+        if not (wait_ms := self.worker.blocking.remaining_ms):
+            action()
+            return
+        self.blame("blocked")
+        self.loop.call_later(wait_ms, lambda: action() if self._call else None, urgent=True)
+
+    def _renew(self) -> None:
+        if self.settings.heartbeat_ms and self.broker.renew(self.message, self.token):
+            interval_ms = self.settings.heartbeat_ms
+            self._heartbeat = self.loop.call_later(interval_ms, self._unblocked, self._renew, urgent=True)
+            self._report("renew")
 
     def _finish(self) -> None:
-        self._calling = False
-        self.provider.end_call(self.job)
-        if self._will_fail:
-            self._fail("error")
-            return
-        if self.settings.effect != "start":
-            self.provider.apply_effect(self.job, self.worker.name)
-        self.provider.record_success(self.job)
-        self._succeed()
+        assert self._call
+        succeeded = self._call.finish()
+        self._end_call()
+        self._end_run(None if succeeded else "error")
 
     def _skip(self) -> None:
         self.provider.skip(self.job, self.worker.name)
-        self._succeed()
+        self._end_run(None)
+
+    def _end_run(self, error: Error | None) -> None:
+        if self.job.type.blocks_heartbeat:
+            self.worker.blocking.pause()
+        self._stop(error or "")
+        self.worker.end_run(self, error)
+
+    def _stop(self, reason: str) -> None:
+        """Free the slot, and abandon the provider call if it's still in progress."""
+        for timer in (self._timer, self._heartbeat):
+            if timer:
+                timer.cancel()
+        self._timer = self._heartbeat = None
+        self.worker.free_slot(self)
+        if self._call:
+            self.ledger.counts.interrupted += reason == "deploy"
+            self._call.abandon(reason)
+            self._end_call()
+
+    def _end_call(self) -> None:
+        self._call = None
+        # A blocking job's wait for the others on its worker isn't work.
+        self.ledger.record_busy(self.job, min(self.job.duration_ms, self.loop.now_ms - self.since_ms))
+
+    # Ending
+
+    def settle(self, error: Error | None) -> None:
+        """Ack the job, or report its failure. A batch also calls this for jobs that haven't finished."""
+        if error:
+            self._stop(error)
+            self._fail(error)
+        else:
+            self._succeed()
+        self._forget(error or "")
+
+    def interrupt(self, reason: Interruption) -> None:
+        """Stop without telling the queue, as a killed process does."""
+        if self.job.effects and not self._timer:
+            self.job.repeat_reason = reason  # It had finished, and was waiting for the rest of its batch.
+        self._leave_to_expire(reason)
+        self._stop(reason)
+        self._forget(reason)
+
+    def discard(self) -> None:
+        """Drop a job that hasn't started, without telling the queue."""
+        self._stop("discarded")
+        self._report("discard")
+        self._forget("discarded")
+
+    def requeue(self) -> None:
+        """Stop, and give the job back to the queue."""
+        self._stop("deploy")
+        if self._acked:
+            delay_ms = max(0, self.message.due_at_ms - self.loop.now_ms)
+            self.broker.enqueue_copy(self.message, delay_ms, self.message.failures)
+        if self._acked or self.broker.release(self.message, self.token):
+            self._report("release")
+        self._forget("deploy")
+
+    def _expire(self, overdue_ms: int) -> None:
+        self._stop("")
+        self.job.ending = "expired"
+        if not self._acked:
+            self._ack()
+        self._forget("")
+        if self.job.state == "expired":
+            self._report("expire", ms=overdue_ms, reason=self.job.last_error or self.message.last_expiry_reason)
 
     def _succeed(self) -> None:
         self.ledger.record_success(self.job)
-        self._close()
-        if not self._acked:
-            if not self.broker.ack(self.message, self.token):
-                self.report("stale-ack")
-            elif self.broker.monitor.detailed:
-                self.report("ack")
-        self._forget()
+        if self._acked:
+            return
+        if not self._ack():
+            self._report("stale-ack")
+        elif self.broker.monitor.detailed:
+            self._report("ack")
 
-    def _expire(self) -> None:
-        self._close()
-        self.job.ending = "expired"
+    def _fail(self, error: Error) -> None:
+        self.ledger.record_failure(self.job, error)
         if not self._acked:
-            self.broker.ack(self.message, self.token)
-        self._forget()
-        self.report("expire", ms=self.loop.now_ms - self.job.created_at_ms - self.job.type.delay_ms)
-
-    def _fail(self, error: str) -> None:
-        message, settings = self.message, self.settings
-        self.ledger.counts.failures += 1
-        self.ledger.counts.timeouts += error == "timeout"
-        self._close()
-        is_permanent = error == "conflict" and settings.on_conflict == "dead-letter"
-        if not self._acked and not self.broker.is_current(message, self.token):
-            self.broker.record_late_ack(message)
-            self.report("stale-fail", reason=error)
-        elif settings.retry == "lease" and not is_permanent:
-            self.blame("failed")
-            self.report("abandon", reason=error)
-        elif is_permanent or message.failures + 1 >= settings.attempts:
-            if self._acked:
-                self.ledger.record_dead_letter(self.job)
-            else:
-                self.broker.dead_letter(message, error)
-            self.report("dead", reason=error)
-        elif self._acked or settings.hold_delayed:
-            delay_ms = self.broker.retry_as_new_message(message)
-            if not self._acked:
-                self.broker.ack(message, self.token)
-            self.report("retry", delay_ms, error)
+            self._record_hold()
+            if not self.broker.is_current(self.message, self.token):
+                self.broker.record_late_ack(self.message)
+                self._report("stale-fail", reason=error)
+                return
+        if self._is_final(error):
+            self._dead_letter(error)
+        elif self.settings.retry == "lease":
+            self._leave_to_expire(error)
+            self._report("abandon", reason=error)
         else:
-            self.report("retry", self.broker.retry(message, error), error)
-        self._forget()
+            self._retry(error)
 
-    def _close(self) -> None:
-        """Free the slot, and end the provider call if it's still in progress."""
-        for timer in (self.timer, self._heartbeat):
-            if timer:
-                timer.cancel()
-        self.timer = self._heartbeat = None
-        self.worker.remove(self)
-        if self._calling and self.settings.effect == "detached" and not self._will_fail:
-            self.ledger.add_copy(self.job)
-            self.loop.call_at(self.since_ms + self.job.duration_ms, self._finish_detached_call, urgent=True)
-        elif self._calling:
-            self.provider.end_call(self.job)
+    def _is_final(self, error: Error) -> bool:
+        settings = self.settings
+        if error == "conflict" and settings.on_conflict == "dead-letter":
+            return True
+        if error == "timeout" and not settings.traits.retries_timeouts:
+            return True
+        return settings.retry != "lease" and self.message.failures + 1 >= settings.attempts
 
-    def _finish_detached_call(self) -> None:
-        self.provider.end_call(self.job)
-        self.provider.apply_effect(self.job, worker="")
-        self.ledger.remove_copy(self.job)
+    def _dead_letter(self, error: Error) -> None:
+        if self._acked:
+            self.ledger.record_dead_letter(self.job)
+        else:
+            self.broker.dead_letter(self.message, error)
+        self._report("dead", reason=error)
 
-    def _forget(self) -> None:
+    def _retry(self, error: Error) -> None:
+        settings, peaks = self.settings, self.ledger.peaks
+        if self._acked or settings.hold_delayed:
+            delay_ms = self.broker.retry_as_new_message(self.message)
+            if not self._acked:
+                self._ack()
+        else:
+            delay_ms = self.broker.retry(self.message, error)
+        peaks.retry_delay_ms = max(peaks.retry_delay_ms, delay_ms)
+        if error == "outage":
+            overshoot_ms = self.loop.now_ms + delay_ms - settings.outage_at_ms - settings.outage_for_ms
+            peaks.outage_overshoot_ms = max(peaks.outage_overshoot_ms, overshoot_ms)
+        self._report("retry", delay_ms, error)
+
+    def _leave_to_expire(self, reason: ExpiryReason) -> None:
+        self.blame(reason)
+        if self.token == self.message.token and self.message.until_ms:
+            peaks = self.ledger.peaks
+            peaks.recovery_ms = max(peaks.recovery_ms, self.message.until_ms - self.loop.now_ms)
+
+    def _ack(self) -> bool:
+        self._record_hold()
+        return self.broker.ack(self.message, self.token)
+
+    def _record_hold(self) -> None:
+        self.ledger.peaks.hold_ms = max(self.ledger.peaks.hold_ms, self.loop.now_ms - self._claimed_ms)
+
+    def _forget(self, reason: str) -> None:
         self.ledger.remove_copy(self.job)
         if self.job.state == "lost":
-            self.report("lost")
+            self._report("lost", reason=reason)
+        self.worker.forget(self)
+
+    def _report(self, kind: EventKind, ms: int = 0, reason: str = "") -> None:
+        event = Event(kind, self.job.name, self.worker.name, self.job.type.queue, self.number, ms, reason)
+        self.broker.monitor.report(event)

@@ -5,7 +5,7 @@ from collections import Counter, defaultdict
 from dataclasses import dataclass
 from typing import Literal
 
-from lessons.playground.results import Counts, TypeResult, Waits
+from lessons.playground.results import Counts, Peaks, TypeResult, Waits
 from lessons.playground.settings import JobType
 
 State = Literal["unfinished", "done", "dead", "lost", "expired", "dropped"]
@@ -25,8 +25,13 @@ class Job:
     """The final state of its most recent copy, unless that copy was simply lost."""
     copies: int = 0
     """The queue messages, deliveries and provider calls that could still complete it."""
+    claims: int = 0
     starts: int = 0
     effects: int = 0
+    first_effect_ms: int = 0
+    last_error: str = ""
+    repeat_reason: str = ""
+    """The latest thing that happened to the job that can make it take effect twice."""
 
 
 class Ledger:
@@ -34,8 +39,14 @@ class Ledger:
 
     def __init__(self) -> None:
         self.counts = Counts()
+        self.peaks = Peaks()
+        self.failed_jobs = 0
         self._created = Counter[str]()
         self._done = Counter[str]()
+        self._done_at_stop = self._done
+        self._longest_ms = Counter[str]()
+        self._busy_ms = Counter[str]()
+        self._needed_ms = Counter[str]()
         self._latest_effect = Counter[str]()
         self._waits_ms = defaultdict[str, list[int]](list)
         self._dead: set[Job] = set()
@@ -44,6 +55,7 @@ class Ledger:
         self.counts.jobs += 1
         self.counts.unfinished += 1
         number = self._created[job_type.name] = self._created[job_type.name] + 1
+        self._longest_ms[job_type.name] = max(self._longest_ms[job_type.name], duration_ms)
         return Job(job_type, number, f"{job_type.name}-{number}", now_ms, duration_ms)
 
     def add_copy(self, job: Job) -> None:
@@ -56,17 +68,40 @@ class Ledger:
         """Forget one copy of a job. If that was the last, and the job has no result, it's lost."""
         job.copies -= 1
         if not job.copies and job.state == "unfinished":
-            self._set_state(job, "done" if job.effects else job.ending or "lost")
+            self._set_state(job, job.ending or ("done" if job.effects else "lost"))
+
+    def record_claim(self, job: Job) -> None:
+        self.add_copy(job)
+        self.counts.redeliveries += job.claims > 0
+        job.claims += 1
 
     def record_start(self, job: Job, now_ms: int) -> None:
         self.counts.starts += 1
         job.starts += 1
         if job.starts == 1:
+            self._needed_ms[job.type.name] += job.duration_ms
             self._waits_ms[job.type.name].append(now_ms - job.created_at_ms - job.type.delay_ms)
 
-    def record_effect(self, job: Job) -> None:
+    def record_busy(self, job: Job, busy_ms: int) -> None:
+        """Count the time that a run spent in a slot."""
+        self._busy_ms[job.type.name] += busy_ms
+
+    def record_failure(self, job: Job, error: str) -> None:
+        self.counts.failures += 1
+        self.counts.timeouts += error == "timeout"
+        self.failed_jobs += not job.last_error
+        job.last_error = error
+
+    def record_stop(self) -> None:
+        self._done_at_stop = self._done.copy()
+
+    def record_effect(self, job: Job, now_ms: int) -> None:
         self.counts.effects += 1
         job.effects += 1
+        if job.effects == 1:
+            job.first_effect_ms = now_ms
+        else:
+            self.peaks.repeat_gap_ms = max(self.peaks.repeat_gap_ms, now_ms - job.first_effect_ms)
         if job.effects == 2:
             self.counts.duplicated += 1
         elif job.effects == 1 and job.number < self._latest_effect[job.type.name]:
@@ -97,7 +132,16 @@ class Ledger:
 
     def type_result(self, job_type: JobType) -> TypeResult:
         name = job_type.name
-        return TypeResult(name, job_type.queue, self._created[name], self._done[name], summarize(self._waits_ms[name]))
+        return TypeResult(
+            name=name,
+            queue=job_type.queue,
+            jobs=self._created[name],
+            done=self._done[name],
+            waits=summarize(self._waits_ms[name]),
+            done_at_stop=self._done_at_stop[name],
+            longest_ms=self._longest_ms[name],
+            cost=self._busy_ms[name] / self._needed_ms[name] if self._needed_ms[name] else 1,
+        )
 
     def _set_state(self, job: Job, state: State) -> None:
         for name, change in ((job.state, -1), (state, 1)):

@@ -1,5 +1,6 @@
 """Takes snapshots of a run, and keeps their number bounded however long the run is."""
 
+from collections import Counter
 from collections.abc import Callable
 
 from lessons.playground.results import Event, EventKind, Frame
@@ -27,6 +28,7 @@ class Monitor:
         self.detailed = expected_jobs <= MAX_DETAILED_JOBS
         """Whether every event is wanted. If not, callers may skip reporting routine ones."""
         self.samples: list[Frame] = []
+        self.tally = Counter[tuple[EventKind, str]]()
         self.next_sample_ms = 0
         self._snapshot = snapshot
         self._interval_ms = _interval_for(min_ms)
@@ -34,8 +36,11 @@ class Monitor:
         self._first_events: dict[tuple[EventKind, str], Frame] = {}
 
     def report(self, event: Event) -> None:
-        """Take a snapshot if the run is small, or if this is the first notable event of its kind."""
-        is_first = event.kind not in ROUTINE and (event.kind, event.reason) not in self._first_events
+        """Count an event. Take a snapshot if the run is small, or if this is the first notable event of its kind."""
+        is_first = False
+        if event.kind not in ROUTINE:
+            self.tally[event.kind, event.reason] += 1
+            is_first = self.tally[event.kind, event.reason] == 1
         if not (self.detailed or is_first):
             return
         frame = self._snapshot(None, event)

@@ -80,6 +80,7 @@ class Producer:
     def _enqueue(self, job: Job, id: str | None, repeated_by: str = "") -> None:
         monitor, delay_ms = self.broker.monitor, self.job_type.delay_ms
         if self.broker.enqueue(job, id, delay_ms):
+            job.repeat_reason = repeated_by
             if monitor.detailed:
                 monitor.report(Event("enqueue", job.name, queue=job.type.queue, ms=delay_ms, reason=repeated_by))
         elif repeated_by:

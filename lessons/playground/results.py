@@ -1,5 +1,6 @@
 """The result of a simulation. Its size doesn't depend on the number of jobs."""
 
+from collections import Counter
 from dataclasses import dataclass
 from typing import Literal, NamedTuple
 
@@ -10,10 +11,15 @@ EventKind = Literal[
     "enqueue", "ignore", "drop", "due", "prefetch", "hold", "start", "restart", "renew", "lease-expired",
     "effect", "duplicate", "skip", "ack", "early-ack", "stale-ack", "retry", "abandon", "stale-fail", "dead",
     "expire", "discard", "release", "crash", "lost", "deploy", "kill", "stop", "boot", "outage", "recovery",
+    "exhausted", "arrivals-stop",
 ]
 # fmt: on
-ExpiryReason = Literal["held", "prefetched", "discarded", "running", "blocked", "failed", "crashed"]
-"""Why a lease ran out: what its worker was doing with the job."""
+Error = Literal["error", "timeout", "not-found", "outage", "rate-limit", "conflict", "batch", "batch-timeout"]
+"""Why a run failed. The last two are for a job that failed along with the rest of its batch."""
+Interruption = Literal["crash", "poison", "deploy"]
+"""Why a worker died or stopped. "poison" is a crash that a job caused."""
+ExpiryReason = Literal["held", "prefetched", "discarded", "running", "blocked"] | Error | Interruption
+"""Why a lease ran out: what its worker was doing with the job, or why the worker gave up on it."""
 WorkerStatus = Literal["up", "stopping", "stopped", "crashed"]
 
 
@@ -53,6 +59,10 @@ class Counts:
     starts: int = 0
     failures: int = 0
     timeouts: int = 0
+    interrupted: int = 0
+    """Runs that a deploy stopped halfway."""
+    redeliveries: int = 0
+    """Claims of a job that had been claimed before, for any reason."""
     rejected_calls: int = 0
     """Calls that failed because of the provider's outage or rate limit."""
     expired_leases: int = 0
@@ -118,12 +128,35 @@ class Waits(NamedTuple):
     max_ms: int
 
 
+@dataclass(slots=True)
+class Peaks:
+    """The longest that some things took in a run. Fixes derive their values from these."""
+
+    hold_ms: int = 0
+    """From a claim until the worker tried to ack the job or report its failure."""
+    block_ms: int = 0
+    """A stretch in which blocking jobs kept a worker from sending heartbeats."""
+    recovery_ms: int = 0
+    """From when a worker died or silently gave up on a job until the job's lease expired."""
+    retry_delay_ms: int = 0
+    outage_overshoot_ms: int = 0
+    """From the end of the outage until the retry of a job that failed in it."""
+    repeat_gap_ms: int = 0
+    """From a job's first side effect until a duplicate."""
+
+
 class TypeResult(NamedTuple):
     name: str
     queue: str
     jobs: int
     done: int
     waits: Waits
+    done_at_stop: int
+    """The jobs that were done when arrivals stopped."""
+    longest_ms: int
+    """The duration of the longest job."""
+    cost: float
+    """The time that the jobs spent in slots, divided by the time that one whole run of each would take."""
 
 
 @dataclass(frozen=True)
@@ -131,6 +164,8 @@ class Result:
     settings: Settings
     samples: tuple[Frame, ...]
     """Frames at regular intervals, followed by one at the end of the run."""
+    arrival_samples: tuple[Frame, ...]
+    """The same until arrivals stop, usually at shorter intervals. Empty if there are only bursts."""
     steps: tuple[Frame, ...]
     """If `detailed`, a frame for every event. Otherwise the samples and the first event of each notable kind."""
     detailed: bool
@@ -142,8 +177,15 @@ class Result:
     """Dead-lettered jobs whose side effect happened anyway."""
     dead_unstarted: int
     """Dead-lettered jobs that never started."""
+    failed_jobs: int
+    """Jobs that failed at least once."""
     looping_job: str
-    """A job that kept coming back because its acks were late, or "". A run with no fixed end is stopped for it."""
+    """A job that kept coming back because its acks were late, or ""."""
+    cut_short: bool
+    """Whether the run was stopped while jobs were still being retried or redelivered."""
+    tally: Counter[tuple[EventKind, str]]
+    """How many times each notable event happened, by kind and reason."""
+    peaks: Peaks
 
     @property
     def final(self) -> Frame:
@@ -153,9 +195,23 @@ class Result:
     def counts(self) -> Counts:
         return self.final.counts
 
-    def reasons(self, kind: EventKind) -> list[str]:
-        """Return the distinct reasons for events of one kind, in the order they first occurred."""
-        return list(dict.fromkeys(event.reason for _, event in self.events if event.kind == kind))
+    @property
+    def at_stop(self) -> Frame:
+        """The frame at which arrivals stopped, or the last frame if there are only bursts."""
+        return (self.arrival_samples or self.samples)[-1]
+
+    def reasons(self, *kinds: EventKind) -> Counter[str]:
+        """Count the notable events of some kinds by their reason."""
+        reasons = Counter[str]()
+        for (kind, reason), count in self.tally.items():
+            if kind in kinds:
+                reasons[reason] += count
+        return reasons
+
+    @property
+    def errors(self) -> Counter[str]:
+        """The number of failed runs, by `Error`."""
+        return self.reasons("retry", "abandon", "stale-fail", "dead")
 
     @property
     def events(self) -> list[tuple[int, Event]]:

@@ -7,7 +7,8 @@ SECOND, MINUTE, HOUR, DAY = 1_000, 60_000, 3_600_000, 86_400_000
 
 DEFAULT_ARRIVAL_PERIOD_MS = 10 * MINUTE
 DEFAULT_TICKS = 5
-UNLIMITED_REDELIVERIES = 100_000
+UNLIMITED = 100_000
+"""The number of attempts or redeliveries that stands for no limit."""
 
 
 class Rate(NamedTuple):
@@ -57,6 +58,15 @@ class JobType:
     def has_work(self) -> bool:
         return bool(self.jobs) or self.is_continuous
 
+    @property
+    def arrivals_per_ms(self) -> float:
+        return (self.rate.per_ms if self.rate else 0) + (1 / self.every_ms if self.every_ms else 0)
+
+    @property
+    def is_endless(self) -> bool:
+        """Whether jobs would keep arriving forever, if the simulation didn't stop them."""
+        return self.is_continuous and self.until_ms is None
+
 
 @dataclass(frozen=True)
 class Pool:
@@ -70,13 +80,26 @@ class Pool:
 
 
 @dataclass(frozen=True)
+class Traits:
+    """Ways in which queue products differ, and that their users can't configure."""
+
+    always_deduplicates: bool = True
+    """Whether the queue ignores the ID of a job that it still holds, even with no deduplication window."""
+    retries_timeouts: bool = True
+    releases_on_shutdown: bool = True
+    """Whether a stopping worker gives back its unstarted jobs at once. If not, it only does so on a clean exit."""
+
+
+@dataclass(frozen=True)
 class Settings:
     """A whole system. docs/playground.md explains each setting."""
 
     job_types: tuple[JobType, ...] = (JobType(jobs=1),)
     pools: tuple[Pool, ...] = (Pool(),)
     run_for_ms: int | None = None
+    """When arrivals stop. The run continues until the jobs have finished."""
     seed: int = 1
+    traits: Traits = Traits()
 
     # Producers
     schedulers: int = 1
@@ -101,13 +124,14 @@ class Settings:
     attempts: int = 5
     retry: Literal["exponential", "fixed", "polynomial", "lease"] = "exponential"
     backoff_ms: int = SECOND
-    backoff_cap_ms: int = MINUTE
+    backoff_cap_ms: int | None = MINUTE
     jitter: Literal["none", "equal", "full"] = "none"
 
     # Workers
     ack: Literal["after", "start", "fetch"] = "after"
     hold_delayed: bool = False
     drop_prefetched: bool = False
+    batch: Literal["no", "whole", "items"] = "no"
 
     # Trouble
     data_lag_ms: int = 0
@@ -133,19 +157,40 @@ class Settings:
         return list(dict.fromkeys(job_type.queue for job_type in self.job_types))
 
     @property
-    def end_ms(self) -> int | None:
-        """When the run stops, or None if it continues until there is nothing left to do."""
-        endless = [job_type for job_type in self.job_types if job_type.is_continuous and job_type.until_ms is None]
-        if self.run_for_ms or not endless:
-            return self.run_for_ms
-        return max(
-            job_type.start_ms + (DEFAULT_TICKS * job_type.every_ms if job_type.every_ms else DEFAULT_ARRIVAL_PERIOD_MS)
-            for job_type in endless
-        )
+    def slots(self) -> int:
+        return sum(pool.workers * pool.slots for pool in self.pools)
+
+    @property
+    def unserved_queues(self) -> list[str]:
+        """The queues that receive jobs but that no worker listens on."""
+        return [name for name in self.queue_names if not self.pools_serving(name)]
+
+    @property
+    def stop_ms(self) -> int:
+        """When the last arrival rate or schedule stops, or 0 if there are only bursts."""
+        return max((self.arrivals_end_ms(each) for each in self.job_types if each.is_continuous), default=0)
 
     def arrivals_end_ms(self, job_type: JobType) -> int:
         """Return the time at which a job type's arrival rate and schedule stop."""
-        return min((limit for limit in (job_type.until_ms, self.end_ms) if limit is not None), default=0)
+        default_ends_ms = (
+            each.start_ms + (DEFAULT_TICKS * each.every_ms if each.every_ms else DEFAULT_ARRIVAL_PERIOD_MS)
+            for each in self.job_types
+            if each.is_endless
+        )
+        end_ms = self.run_for_ms or max(default_ends_ms, default=None)
+        return min((limit for limit in (job_type.until_ms, end_ms) if limit is not None), default=0)
+
+    def retry_delay_ms(self, failures: int) -> int:
+        """Return the delay, before jitter, that follows a job's nth failure."""
+        if self.retry == "exponential":
+            delay_ms = self.backoff_ms << (failures - 1)
+            return delay_ms if self.backoff_cap_ms is None else min(self.backoff_cap_ms, delay_ms)
+        if self.retry == "polynomial":
+            return self.backoff_ms + (failures - 1) ** 4 * SECOND
+        return self.backoff_ms
+
+    def pools_serving(self, queue: str) -> list[Pool]:
+        return [pool for pool in self.pools if any(name == queue for name, _ in self.subscriptions(pool))]
 
     def expected_jobs(self) -> int:
         """Estimate how many times producers will enqueue a job, without running the simulation."""

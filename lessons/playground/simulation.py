@@ -16,6 +16,8 @@ from lessons.playground.workers import WorkerPool
 MAX_RUN_MS = 365 * DAY
 STRANDED_RUN_MS = HOUR
 """The extra time to simulate when no worker will ever take the remaining jobs, so that their growing age shows."""
+MAX_REDELIVERIES, MAX_REDELIVERIES_PER_JOB = 20_000, 10
+"""A run is cut short at the sum of these, because jobs that can never succeed may be retried for days."""
 WORKERS_IN_VIEW = 4
 EVENTS_PER_PROGRESS_CALL = 200
 
@@ -47,15 +49,12 @@ class Simulation:
         self.settings = settings
         self.max_events = max_events
         self.on_progress = on_progress
-        self.end_ms = settings.end_ms
+        self.stop_ms = settings.stop_ms
         self.expected_jobs = settings.expected_jobs()
 
         self.loop = EventLoop()
         self.ledger = Ledger()
-        arrivals_end_ms = [
-            settings.arrivals_end_ms(job_type) for job_type in settings.job_types if job_type.is_continuous
-        ]
-        self.monitor = Monitor(self._snapshot, self.expected_jobs, self.end_ms or max(arrivals_end_ms, default=0))
+        self.monitor = Monitor(self._snapshot, self.expected_jobs, self.stop_ms)
         self.broker = Broker(settings, self.loop, self.ledger, self.monitor)
         self.provider = Provider(settings, self.loop, self.ledger, self.monitor)
         self.pools: list[WorkerPool] = []
@@ -65,6 +64,8 @@ class Simulation:
             first += pool.workers
         self.workers = [worker for pool in self.pools for worker in pool.workers]
         self._backlog_area = 0
+        self._arrival_samples: tuple[Frame, ...] = ()
+        self._max_redeliveries = MAX_REDELIVERIES + MAX_REDELIVERIES_PER_JOB * self.expected_jobs
 
     def run(self) -> Result:
         self._set_first_timers()
@@ -73,15 +74,14 @@ class Simulation:
             events += 1
             if events % EVENTS_PER_PROGRESS_CALL == 0:
                 self._check_progress(events)
-        if self.end_ms:
-            self._advance_to(self.end_ms)
-        elif not self.broker.looping_job:
+        if not self._is_going_nowhere():
             self._wait_for_stranded_jobs()
 
         steps = self.monitor.finish()
         return Result(
             settings=self.settings,
             samples=tuple(self.monitor.samples),
+            arrival_samples=self._arrival_samples,
             steps=steps,
             detailed=self.monitor.detailed,
             waits=self.ledger.waits(),
@@ -89,13 +89,20 @@ class Simulation:
             mean_backlog=self._backlog_area / max(1, self.loop.now_ms),
             dead_with_effect=self.ledger.dead_with_effect(),
             dead_unstarted=self.ledger.dead_unstarted(),
+            failed_jobs=self.ledger.failed_jobs,
             looping_job=self.broker.looping_job,
+            cut_short=self._is_going_nowhere()
+            or (self.loop.now_ms >= MAX_RUN_MS and self.ledger.counts.unfinished > 0),
+            tally=self.monitor.tally,
+            peaks=self.ledger.peaks,
         )
 
     def _set_first_timers(self) -> None:
         self.provider.start()
         for job_type in self.settings.job_types:
             Producer(job_type, self.broker).start()
+        if self.stop_ms:
+            self.loop.call_at(self.stop_ms, self._stop_arrivals)
         if self.settings.crash_at_ms is not None and self.workers:
             self.loop.call_at(self.settings.crash_at_ms, self.workers[0].crash)
         if self.settings.deploy_at_ms is not None:
@@ -105,22 +112,34 @@ class Simulation:
         """Do the next thing, and return False if there is none. Claims come after all timers of their millisecond."""
         at_ms = self.loop.next_at_ms()
         if at_ms != self.loop.now_ms:
-            if self.loop.now_ms == self.end_ms or (self.broker.looping_job and not self.end_ms):
+            if self._is_going_nowhere():
                 return False
             for pool in self.pools:
                 if pool.dispatch_one():
                     return True
-            if at_ms is None or at_ms > (self.end_ms or MAX_RUN_MS):
+            if at_ms is None or at_ms > MAX_RUN_MS:
                 return False
             self._advance_to(at_ms)
         self.loop.run_next()
         return True
 
+    def _is_going_nowhere(self) -> bool:
+        """Return whether jobs keep coming back so persistently that simulating more would show nothing new."""
+        if self.broker.looping_job and self.loop.now_ms >= self.stop_ms:
+            return True
+        return self.ledger.counts.redeliveries > self._max_redeliveries
+
+    def _stop_arrivals(self) -> None:
+        self._arrival_samples = (*self.monitor.samples, self._snapshot(None, None))
+        self.ledger.record_stop()
+        if self.ledger.counts.unfinished:
+            self.monitor.report(Event("arrivals-stop", number=self.ledger.counts.unfinished))
+
     def _wait_for_stranded_jobs(self) -> None:
         if self.loop.next_at_ms() is not None:
             self._advance_to(MAX_RUN_MS)
         elif self.ledger.counts.unfinished:
-            self._advance_to(self.loop.now_ms + STRANDED_RUN_MS)
+            self._advance_to(max(self.loop.now_ms + STRANDED_RUN_MS, self.settings.run_for_ms or 0))
 
     def _advance_to(self, at_ms: int) -> None:
         if self.monitor.next_sample_ms < at_ms:
@@ -137,9 +156,7 @@ class Simulation:
         counts = self.ledger.counts
         if self.max_events is not None and events >= self.max_events:
             raise TooManyEventsError(counts, self.loop.now_ms)
-        if self.on_progress and self.end_ms:
-            self.on_progress(self.loop.now_ms / self.end_ms)
-        elif self.on_progress:
+        if self.on_progress:
             self.on_progress((counts.jobs - counts.unfinished) / max(1, counts.jobs, self.expected_jobs))
 
     def _snapshot(self, at_ms: int | None, event: Event | None) -> Frame:

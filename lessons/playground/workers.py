@@ -6,11 +6,13 @@ from itertools import chain, islice
 from random import Random
 from string import ascii_uppercase
 
+from lessons.playground.batch import Batch
+from lessons.playground.blocking import Blocking
 from lessons.playground.broker import JOBS_IN_VIEW, Broker, Message, NamedQueue
 from lessons.playground.delivery import Delivery
 from lessons.playground.event_loop import Timer
 from lessons.playground.provider import Provider
-from lessons.playground.results import Event, WorkerStatus, WorkerView
+from lessons.playground.results import Error, Event, Interruption, WorkerStatus, WorkerView
 from lessons.playground.settings import Pool
 
 
@@ -43,6 +45,8 @@ class WorkerPool:
                 worker.receive(self.broker.claim(queue))
                 if worker.has_room:
                     self.with_room[worker] = None
+                    # A worker that is filling a batch keeps its turn.
+                    self.with_room.move_to_end(worker, last=worker.batch is None)
                 return True
         return False
 
@@ -66,41 +70,42 @@ class Worker:
         self.prefetched = OrderedDict[Delivery, None]()
         self.held: dict[Delivery, None] = {}
         """Delayed jobs that are kept in memory until they are due. They don't count as prefetched."""
+        self.batch: Batch | None = None
+        self.blocking = Blocking(self.loop, pool.broker.ledger.peaks)
         self._timer: Timer | None = None
 
     @property
     def has_room(self) -> bool:
-        config = self.pool.config
-        return self.status == "up" and len(self.running) + len(self.prefetched) < config.slots + config.prefetch
+        if self.status != "up" or self.blocking.prevents_fetch:
+            return False
+        capacity = self.pool.config.slots + self.pool.config.prefetch
+        if self.batch:
+            return self.batch.opened_ms == self.loop.now_ms and self.batch.size < capacity
+        return len(self.running) + len(self.prefetched) < capacity
 
     def receive(self, message: Message) -> None:
-        delivery = Delivery(message, self)
-        starts_now = False
+        delivery = Delivery(message, self, self.pool.broker, self.pool.provider)
         if message.due_at_ms > self.loop.now_ms:
             self.held[delivery] = None
-            delivery.timer = self.loop.call_at(message.due_at_ms, self._stop_holding, delivery)
-            delivery.blame("held")
-            delivery.report("hold", ms=message.due_at_ms - self.loop.now_ms)
-        elif len(self.running) >= self.pool.config.slots:
-            self.prefetched[delivery] = None
-            delivery.is_surplus = self.settings.drop_prefetched
-            delivery.blame("discarded" if delivery.is_surplus else "prefetched")
-            delivery.report("prefetch")
+            delivery.hold(self._stop_holding)
         else:
-            self.running[delivery] = None
-            starts_now = True
-        delivery.waited = not starts_now
+            self._join_batch(delivery)
+            if len(self.running) < self.pool.config.slots:
+                self.running[delivery] = None
+            else:
+                self.prefetched[delivery] = None
+                delivery.prefetch()
         if self.settings.ack == "fetch":
             delivery.ack_early()
-        if starts_now:
+        if delivery in self.running:
             delivery.start()
 
     def start_prefetched(self) -> bool:
         """Start (or drop) the oldest prefetched job. Returns False if there is none, or no free slot."""
-        if not self.prefetched or len(self.running) >= self.pool.config.slots:
+        if self.status != "up" or not self.prefetched or len(self.running) >= self.pool.config.slots:
             return False
         delivery, _ = self.prefetched.popitem(last=False)
-        if delivery.is_surplus:
+        if delivery.waited_as == "discarded":
             delivery.discard()
             return True
         self.running[delivery] = None
@@ -108,7 +113,19 @@ class Worker:
         delivery.start()
         return True
 
-    def remove(self, delivery: Delivery) -> None:
+    def end_run(self, delivery: Delivery, error: Error | None) -> None:
+        """Tell the queue how a run ended, or leave that to the run's batch."""
+        if self.batch and delivery in self.batch:
+            self.batch.end_run(delivery, error)
+        else:
+            delivery.settle(error)
+
+    def forget(self, delivery: Delivery) -> None:
+        """Take note that the worker has nothing more to do with a delivery."""
+        if self.batch:
+            self.batch.remove(delivery)
+
+    def free_slot(self, delivery: Delivery) -> None:
         for deliveries in (self.running, self.prefetched, self.held):
             deliveries.pop(delivery, None)
         self.pool.with_room[self] = None
@@ -122,27 +139,46 @@ class Worker:
         if self.status in ("crashed", "stopped"):
             return
         self.status = "crashed"
-        deliveries = [*self.running, *self.prefetched, *self.held]
-        self.monitor.report(Event("crash", culprit, self.name, number=len(deliveries)))
-        for delivery in deliveries:
-            delivery.interrupt()
+        reason: Interruption = "poison" if culprit else "crash"
+        self.monitor.report(Event("crash", culprit, self.name, number=len(self._deliveries()), reason=reason))
+        self._drop_everything(reason)
         delay_ms = self.settings.restart_after_ms
         self._set_timer(None if delay_ms is None else self.loop.call_later(delay_ms, self._boot))
 
     def shut_down(self) -> None:
-        """Stop fetching, give back the jobs that haven't started, and let the rest run for the grace period."""
+        """Stop fetching, and let the running jobs continue for the grace period."""
         if self.status != "up":
             return
         self.status = "stopping"
         self._set_timer(self.loop.call_later(self.settings.grace_ms if self.running else 0, self._stop))
-        for delivery in [*self.prefetched, *self.held]:
-            delivery.requeue()
+        if self.settings.traits.releases_on_shutdown:
+            for delivery in [*self.prefetched, *self.held]:
+                delivery.requeue()
 
     def view(self) -> WorkerView:
         groups = {"running": self.running, "prefetched": self.prefetched, "held": self.held}
         jobs = chain.from_iterable((message.view(state) for message in group) for state, group in groups.items())
         reserved = len(self.prefetched) + len(self.held)
         return WorkerView(self.name, self.status, len(self.running), reserved, tuple(islice(jobs, JOBS_IN_VIEW)))
+
+    def _deliveries(self) -> list[Delivery]:
+        return [*self.running, *self.prefetched, *self.held, *(self.batch.results if self.batch else ())]
+
+    def _drop_everything(self, reason: Interruption) -> None:
+        deliveries = self._deliveries()
+        if self.batch:
+            self.batch.close()
+        for delivery in deliveries:
+            delivery.interrupt(reason)
+
+    def _join_batch(self, delivery: Delivery) -> None:
+        if self.settings.batch != "no":
+            self.batch = self.batch or Batch(self.settings, self.loop, self._end_batch)
+            self.batch.add(delivery)
+
+    def _end_batch(self) -> None:
+        self.batch = None
+        self.pool.with_room[self] = None
 
     def _stop_holding(self, delivery: Delivery) -> None:
         del self.held[delivery]
@@ -154,15 +190,15 @@ class Worker:
         self.status = "stopped"
         killed = bool(self.running) and self.settings.after_grace == "kill"
         self.monitor.report(Event("kill" if killed else "stop", worker=self.name, number=len(self.running)))
-        for delivery in list(self.running):
-            if killed:
-                delivery.interrupt()
-            else:
-                delivery.requeue()
+        if killed:
+            self._drop_everything("deploy")
+        for delivery in [*self.running, *self.prefetched, *self.held]:
+            delivery.requeue()
         self._set_timer(self.loop.call_later(self.settings.downtime_ms, self._boot))
 
     def _boot(self) -> None:
         self.status = "up"
+        self.blocking.reset()
         self.pool.with_room[self] = None
         self.monitor.report(Event("boot", worker=self.name))
 

@@ -15,9 +15,10 @@ def test_visitor_reproduces_a_duplicate_and_fixes_it(open_page, js):
     expect(outcome).to_have_attribute("data-status", "bad")
     expect(page).to_have_url(re.compile(r"/playground\?jobs=1&duration=45s(#stage)?$"))
 
-    page.get_by_text("Leases and time limits").click()
-    page.locator("#setting-heartbeat").fill("10s")
-    page.locator("#run").click()
+    if not js:
+        page.get_by_role("link", name="Try fixes on this run").click()
+    page.get_by_test_id("fix").filter(has_text="Renew the lease").get_by_role("link", name="Apply").click()
+    expect(page.locator("#setting-heartbeat")).to_have_value("10s")
     expect(outcome).to_have_attribute("data-status", "good")
 
     page.go_back()
@@ -32,6 +33,8 @@ def test_visitor_corrects_a_mistake_and_replays_the_run(open_page, violations):
     expect(page.get_by_test_id("play")).to_have_text("Play again")
     expect(page.get_by_test_id("charts")).to_have_count(1)
     expect(page.get_by_test_id("log").locator("li")).to_have_count(9)
+    expect(page.get_by_test_id("fix")).to_have_count(3)
+    assert violations(page) == []
 
     page.locator("#setting-workers").fill("many")
     page.locator("#run").click()
@@ -40,5 +43,8 @@ def test_visitor_corrects_a_mistake_and_replays_the_run(open_page, violations):
     assert violations(page) == []
 
     page.locator("#setting-workers").fill("3")
-    page.locator("#preset-bullmq").click()
+    page.locator("#setting-lease").fill("")
+    page.locator("#setting-lease").fill("30s")
+    page.locator("#preset-celery").click()
     expect(page.get_by_test_id("outcome")).to_have_attribute("data-status", "good")
+    expect(page.get_by_label("visibility_timeout")).to_have_value("30s")

@@ -19,10 +19,10 @@ from webapp.classroom.models import add_step
 from webapp.classroom.plan_syntax import URL_STARTS
 from webapp.http.exceptions import NotFoundError
 from webapp.http.urls import without_root
-from webapp.playground.presets import EXAMPLES
+from webapp.playground.diagnosis import Diagnosis
+from webapp.playground.examples import OPENING_QUERY
 from webapp.playground.rendering import PlaygroundView, view_of
 from webapp.playground.settings_parser import parse_setup
-from webapp.playground.verdict import Verdict
 from webapp.runs.query import (
     PLAYBACK_FIELDS,
     find_chapter,
@@ -74,7 +74,7 @@ class Frame:
     step: int
     now_ms: int
     caption: str
-    outcome: Outcome | Verdict
+    outcome: Outcome | Diagnosis
     diagram: Diagram
     title: str = ""
 
@@ -132,7 +132,7 @@ def _split(url: str) -> tuple[str, MultiDict[str, str]]:
 def _parse_view(path: str, query: MultiDict[str, str]) -> ViewState | ComparisonView | PlaygroundView:
     if path == "playground":
         settings = {name: text for name, text in query.items() if name not in PLAYBACK_FIELDS}
-        view = view_of(parse_setup(settings or EXAMPLES[0].settings)).at(1)
+        view = view_of(parse_setup(settings or OPENING_QUERY)).at(1)
         return replace(view, **parse_position(view, query, {}))
     if path.endswith("/compare"):
         return parse_comparison_query(path.removesuffix("/compare"), query)

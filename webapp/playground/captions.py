@@ -1,9 +1,9 @@
 """The sentence, log label and color for each step of a playground run."""
 
-from typing import NamedTuple, get_args
+from typing import NamedTuple
 
 from lessons.authoring.diagram import Tone
-from lessons.playground.results import Event, ExpiryReason, Frame, Result
+from lessons.playground.results import Event, Frame, Result
 from lessons.simulation.durations import format_duration
 from lessons.simulation.narration import plural, times
 
@@ -14,6 +14,8 @@ ERRORS = {
     "outage": "{job} fails because the provider is down",
     "rate-limit": "The provider rejects {job} with 429 Too Many Requests",
     "conflict": "The provider rejects {job} with 409, because the first call with its key is still in progress",
+    "batch": "{job} fails with its batch, because another job in it failed",
+    "batch-timeout": "{job} fails because its batch reaches the timeout on worker {worker}",
 }
 
 # Keys are an event's kind, or "kind:reason" where the reason changes the sentence.
@@ -41,12 +43,9 @@ STEPS: dict[str, tuple[str, Tone, str]] = {
     "abandon": ("fail", "delayed", "{error}. The worker doesn't tell the queue."),
     "stale-fail": ("late failure", "delayed", "{error}, but the worker no longer holds the lease."),
     "dead": ("dead letter", "bad", "{error}. The job is dead-lettered."),
-    **dict.fromkeys(
-        (f"dead:{reason}" for reason in get_args(ExpiryReason)),
-        ("dead letter", "bad", "The lease on {job} expires with no redeliveries left. It's dead-lettered."),
-    ),
+    "exhausted": ("dead letter", "bad", "The lease on {job} expires with no redeliveries left. It's dead-lettered."),
     "discard": ("drop", "delayed", "Worker {worker} drops {job} without starting it or telling the queue."),
-    "expire": ("expired", "bad", "{job} is {time} overdue, so it's discarded without running."),
+    "expire": ("expired", "bad", "{job} is {time} overdue, so it's discarded."),
     "release": ("requeue", "waiting", "Worker {worker} gives {job} back to the queue."),
     "crash": ("crash", "bad", "{crash} while holding {jobs}."),
     "lost": ("lost", "bad", "{job} was already acked, so no copy of it is left. It's lost."),
@@ -56,6 +55,11 @@ STEPS: dict[str, tuple[str, Tone, str]] = {
     "boot": ("restart", "plain", "Worker {worker} is running again."),
     "outage": ("outage", "bad", "The provider goes down for {time}."),
     "recovery": ("recovery", "good", "The provider is back up."),
+    "arrivals-stop": (
+        "arrivals stop",
+        "plain",
+        "No more jobs arrive. The run goes on for the {jobs} still unfinished.",
+    ),
 }
 
 
@@ -77,8 +81,11 @@ def describe_step(result: Result, number: int) -> Row:
         label, tone, template = STEPS.get(f"{event.kind}:{event.reason}") or STEPS[event.kind]
         return Row(number, frame.at_ms, label, tone, template.format_map(_values(event)))
     if number == len(result.steps):
-        ending = "is stopped in a loop," if result.looping_job else "ends"
-        return Row(number, frame.at_ms, "end", "plain", f"The run {ending} with {_totals(frame)}.")
+        ending = "is stopped in a loop," if result.looping_job else "is cut short" if result.cut_short else "ends"
+        caption = f"The run {ending} with {_totals(frame)}."
+        if result.arrival_samples and result.at_stop.waiting > result.settings.slots:
+            caption += f" When arrivals stopped, {result.at_stop.waiting:,} were waiting."
+        return Row(number, frame.at_ms, "end", "plain", caption)
     return Row(number, frame.at_ms, "", "plain", f"{_totals(frame)}.")
 
 
@@ -94,6 +101,7 @@ def _totals(frame: Frame) -> str:
         "waiting": frame.waiting,
         "running": frame.running,
         "delayed": frame.delayed,
+        "leased": max(0, sum(queue.leased for queue in frame.queues) - frame.running - frame.reserved),
         "dead-lettered": counts.dead,
         "lost": counts.lost,
         "expired": counts.expired,

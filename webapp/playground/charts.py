@@ -42,7 +42,8 @@ class Chart:
 
 
 def draw_chart(result: Result, name: str, now_ms: int) -> Diagram:
-    """Return one of the `CHARTS`, drawn up to a time."""
+    """Return one of the `CHARTS`, drawn up to a time or to the last sample."""
+    now_ms = min(now_ms, result.final.at_ms)
     chart = _build_chart(result, name)
     peaks = (
         f"{series.name} peaks at {_number(max(y for _, y in series.points))}{chart.unit}" for series in chart.series
@@ -67,7 +68,8 @@ def _build_chart(result: Result, name: str) -> Chart:
 
     def series(name: str, tone: Tone, total: Callable[[Counts], int]) -> Series:
         if result.detailed:  # A rate says little about a handful of jobs, so show the running total.
-            return Series(name, tone, [(0, 0), *((frame.at_ms, total(frame.counts)) for frame in result.steps)])
+            steps = (frame for frame in result.steps if frame.at_ms <= result.final.at_ms)
+            return Series(name, tone, [(0, 0), *((frame.at_ms, total(frame.counts)) for frame in steps)])
         return Series(name, tone, _rates(frames, total, UNITS[unit]))
 
     suffix = "" if result.detailed else f"/{unit}"

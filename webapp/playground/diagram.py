@@ -8,7 +8,6 @@ from lessons.playground.settings import Pool, Settings
 from lessons.playground.simulation import WORKERS_IN_VIEW
 from lessons.simulation.durations import format_duration
 from lessons.simulation.narration import plural
-from webapp.playground.verdict import unserved_queues
 
 ROW, BOX_CHROME = 36, 68
 """The height of a card with its gap, and of a box's header and footer."""
@@ -69,7 +68,7 @@ def _shows_each_worker(result: Result) -> bool:
 
 
 def _queues(settings: Settings, frame: Frame, detailed: bool) -> Box:
-    unserved = unserved_queues(settings)
+    unserved = settings.unserved_queues
     footer = f"{frame.counts.dead:,} dead-lettered"
     if len(frame.queues) > 1:
         cards = [_queue_card(queue, queue.name in unserved) for queue in frame.queues]
@@ -146,7 +145,7 @@ def _wires(settings: Settings, frame: Frame) -> list[Wire]:
     def tone(*kinds: str) -> Tone:
         return "active" if frame.event and frame.event.kind in kinds else "plain"
 
-    is_cut_off = unserved_queues(settings) == settings.queue_names
+    is_cut_off = settings.unserved_queues == settings.queue_names
     return [
         Wire("producer", "queues", tone=tone("enqueue", "ignore", "drop")),
         Wire("workers", "queues", "claim", "bad" if is_cut_off else tone("start", "restart", "prefetch", "hold")),

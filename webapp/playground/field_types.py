@@ -4,8 +4,8 @@ import re
 from dataclasses import dataclass
 from fractions import Fraction
 
-from lessons.authoring.params import FieldType
-from lessons.playground.settings import Rate, Subscription
+from lessons.authoring.params import FieldType, Integer
+from lessons.playground.settings import UNLIMITED, Rate, Subscription
 from lessons.simulation.durations import UNITS_MS, duration_to_text, parse_duration
 
 NAME = r"[A-Za-z][A-Za-z0-9_-]{0,15}"
@@ -23,6 +23,24 @@ class Name(FieldType):
         if not re.fullmatch(NAME, text):
             raise ValueError(text)
         return text
+
+
+@dataclass(frozen=True)
+class Limit(Integer):
+    """A number of attempts or deliveries, or "unlimited"."""
+
+    high: int = UNLIMITED
+    inputmode = "text"
+
+    @property
+    def allowed(self) -> str:
+        return f"{super().allowed}, or unlimited"
+
+    def parse(self, text: str) -> int:
+        return UNLIMITED if text.lower() == "unlimited" else super().parse(text)
+
+    def format(self, value: int) -> str:
+        return "unlimited" if value == UNLIMITED else str(value)
 
 
 @dataclass(frozen=True)

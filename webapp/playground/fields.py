@@ -4,8 +4,8 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from lessons.authoring.params import Choice, Duration, Field, FieldType, Flag, Integer
-from lessons.playground.settings import DAY, UNLIMITED_REDELIVERIES, JobType, Pool, Settings
-from webapp.playground.field_types import Frequency, Name, Percentage, QueueList
+from lessons.playground.settings import DAY, JobType, Pool, Settings
+from webapp.playground.field_types import Frequency, Limit, Name, Percentage, QueueList
 
 
 def _duration(label: str, help: str = "", *, low: int = 0, optional: bool = False) -> Duration:
@@ -31,7 +31,9 @@ JOB_TYPE: dict[str, FieldType] = {
     "every_ms": _duration("Scheduled every", "A recurring job, like a cron entry.", low=1, optional=True),
     "fail_first": Integer("Failing first runs", "Each job fails this many times before it can succeed.", high=1_000),
     "kills_worker": Flag("Kills its worker", "The worker crashes halfway through each of these jobs."),
-    "blocks_heartbeat": Flag("Blocks the heartbeat", "As CPU-bound code on an event loop does."),
+    "blocks_heartbeat": Flag(
+        "Blocks its worker", "Stops heartbeats and other jobs, like CPU-bound code on an event loop."
+    ),
 }
 
 POOL: dict[str, FieldType] = {
@@ -43,8 +45,8 @@ POOL: dict[str, FieldType] = {
 
 SYSTEM: dict[str, FieldType] = {
     "run_for_ms": _duration(
-        "Stop after",
-        "With never, a burst runs until it's done, a rate for 10 minutes and a schedule 5 times.",
+        "Simulate arrivals for",
+        "The jobs then finish. With never, a rate lasts 10 minutes and a schedule 5 ticks.",
         low=1,
         optional=True,
     ),
@@ -74,14 +76,10 @@ SYSTEM: dict[str, FieldType] = {
         {"accepted": "Removes the job", "if-leased": "Is ignored while the job is requeued", "rejected": "Is rejected"},
         "Celery on Redis ignores it, and BullMQ rejects it.",
     ),
-    "redeliveries": Integer(
-        "Redelivery limit",
-        "One more expired lease dead-letters the job. Use 100000 for no limit.",
-        high=UNLIMITED_REDELIVERIES,
-    ),
+    "redeliveries": Limit("Redelivery limit", "One more expired lease dead-letters the job. Can be unlimited."),
     "timeout_ms": _duration("Job timeout", "Kills a run that takes longer.", low=1, optional=True),
     "expiry_ms": _duration("Job expiry", "Discards a job that is this overdue when its turn comes.", optional=True),
-    "attempts": Integer("Attempts", "A job is dead-lettered after this many failures.", low=1, high=1_000),
+    "attempts": Limit("Attempts", "A job is dead-lettered after this many failures.", low=1),
     "retry": _choice(
         "Backoff",
         {
@@ -93,12 +91,17 @@ SYSTEM: dict[str, FieldType] = {
         "Waiting for the lease uses the redelivery limit instead of attempts.",
     ),
     "backoff_ms": _duration("First retry delay"),
-    "backoff_cap_ms": _duration("Longest retry delay", "Applies to exponential backoff."),
+    "backoff_cap_ms": _duration("Longest retry delay", "Applies to exponential backoff.", optional=True),
     "jitter": _choice("Jitter", {"none": "None", "equal": "Equal (50–100%)", "full": "Full (0–100%)"}),
     "ack": _choice("Ack", {"after": "After the work", "start": "When the job starts", "fetch": "On fetch"}),
     "hold_delayed": Flag("Hold delayed jobs", "Workers fetch them at once and keep them in memory, as Celery does."),
     "drop_prefetched": Flag(
         "Drop prefetched jobs", "Workers never start them, as when a full thread pool rejects them."
+    ),
+    "batch": _choice(
+        "Fetched jobs are acked",
+        {"no": "One by one", "whole": "As a batch that fails as a whole", "items": "As a batch that reports failures"},
+        "A batch has up to slots + prefetch jobs, and the job timeout applies to all of it.",
     ),
     "data_lag_ms": _duration(
         "Record visible after", "A job that starts sooner fails, as with a late commit or replica lag."
@@ -115,11 +118,11 @@ SYSTEM: dict[str, FieldType] = {
     "protection": _choice(
         "Protection",
         {"none": "None", "check": "Check, then act", "consumer": "Idempotent consumer", "key": "Idempotency key"},
-        "An idempotent consumer records the job and its side effect in one transaction. A key goes to the provider.",
+        "An idempotent consumer records message IDs. A key, such as an order number, identifies the work itself.",
     ),
     "effect": _choice(
         "Side effect happens",
-        {"end": "When the job ends", "start": "When the job starts", "detached": "Even if interrupted"},
+        {"end": "When the job ends", "start": "At the start, even if it then fails", "detached": "Even if interrupted"},
         "Even if interrupted: the provider finishes a call after a timeout or a crash.",
     ),
     "remember_for_ms": _duration("Records expire after", "For processed-job records and keys.", optional=True),
@@ -165,7 +168,7 @@ GROUPS = (
     _group("Schedules and job IDs", "every schedulers scheduler_skew tick_ids dedup_window enqueue_again again_as"),
     Group("Second job type", tuple(JOB_TYPE_FIELDS["b."].values())),
     Group("Third job type", tuple(JOB_TYPE_FIELDS["c."].values())),
-    _group("Workers and priorities", "slots prefetch ack hold_delayed drop_prefetched listen serve ordered"),
+    _group("Workers and priorities", "slots prefetch batch ack hold_delayed drop_prefetched listen serve ordered"),
     Group("Extra worker pool", tuple(POOL_FIELDS["extra."].values())),
     _group("Leases and time limits", "heartbeat blocks_heartbeat lease_check redeliveries late_ack timeout expiry"),
     _group("Retries", "attempts retry backoff backoff_cap jitter"),

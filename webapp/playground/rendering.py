@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
@@ -13,10 +13,12 @@ from lessons.catalog import causes
 from lessons.playground.results import Frame, Result
 from webapp.http.urls import root
 from webapp.playground import captions, charts, diagram, export
-from webapp.playground.presets import EXAMPLES, PRESETS
+from webapp.playground.diagnosis import Diagnosis, describe_setting, diagnose, diagnose_so_far
+from webapp.playground.examples import EXAMPLES
+from webapp.playground.findings import find_problems, has_problems
 from webapp.playground.runs import get_result
 from webapp.playground.settings_parser import Setup, parse_setup
-from webapp.playground.verdict import Finding, Verdict, judge, judge_so_far
+from webapp.playground.trials import Offer
 from webapp.stage.templating import environment
 from webapp.stage.view_state import Playback, build_url
 
@@ -30,6 +32,8 @@ class PlaygroundView(Playback):
 
     setup: Setup
     result: Result
+    offers: Sequence[Offer] | None = None
+    """The fixes, or None if the page is to load them later."""
 
     @property
     def path(self) -> str:
@@ -56,14 +60,24 @@ class PlaygroundView(Playback):
         return captions.log_rows(self.result, self.step)
 
     @cached_property
-    def verdict(self) -> Verdict:
-        """The verdict on the whole run."""
-        return judge(self.result, self.setup.preset)
+    def diagnosis(self) -> Diagnosis:
+        """The diagnosis of the whole run."""
+        return diagnose(self.setup, self.result)
 
     @property
-    def outcome(self) -> Verdict:
-        """The verdict at this step."""
-        return self.verdict if self.step == self.last else judge_so_far(self.frame)
+    def outcome(self) -> Diagnosis:
+        """The status at this step."""
+        return self.diagnosis if self.step == self.last else diagnose_so_far(self.frame)
+
+    @property
+    def has_problems(self) -> bool:
+        return has_problems(self.result)
+
+    @cached_property
+    def charted(self) -> Result:
+        """What the charts show. A backlog that drains once arrivals stop would hide that it had been growing."""
+        grew = any(finding.kind in ("backlog", "starved") for finding in find_problems(self.result))
+        return _until_arrivals_stop(self.result) if grew else self.result
 
     @property
     def diagram(self) -> Diagram:
@@ -83,25 +97,37 @@ class PlaygroundView(Playback):
     def examples(self) -> list[tuple[str, str, bool]]:
         """Each example's title and URL, and whether it's the run being shown."""
         return [
-            (title, build_url(self.root + self.path, settings), settings == self.run_query)
-            for title, settings in EXAMPLES
+            (title, self.url_of({**settings, "example": name}), settings == self.setup.typed and not self.setup.preset)
+            for name, (title, settings) in EXAMPLES.items()
         ]
 
     @property
-    def product(self) -> str:
-        """The name of the preset's queue system, or "" without a preset."""
-        return PRESETS[self.setup.preset].product if self.setup.preset else ""
+    def leftovers(self) -> list[str]:
+        """The settings that an example made and that are still in force, in words."""
+        return [describe_setting(name, self.setup.typed[name]) for name in self.setup.leftovers]
 
-    def causes_of(self, finding: Finding) -> list[tuple[causes.Cause, str]]:
-        """Return a finding's troubleshooting pages, each with what it says about the preset's system, if anything."""
-        return [(cause, dict(cause.settings).get(self.product, "")) for cause in map(causes.cause, finding.causes)]
+    @property
+    def url_without_leftovers(self) -> str:
+        query = {name: text for name, text in self.run_query.items() if name not in (*self.setup.leftovers, "example")}
+        return self.url_of(query or {"jobs": "1"})
+
+    def cause(self, slug: str) -> causes.Cause:
+        return causes.cause(slug)
 
     def chart(self, name: str) -> Diagram:
-        return charts.draw_chart(self.result, name, self.frame.at_ms)
+        return charts.draw_chart(self.charted, name, self.frame.at_ms)
+
+    def url_of(self, query: Mapping[str, str]) -> str:
+        """Return the URL of another run."""
+        return build_url(self.root + self.path, query)
 
     def export_url(self, suffix: str = "", **more: object) -> str:
         """Return the URL of the finished run, or of another form of it such as "/run.json"."""
         return build_url(self.root + self.path + suffix, {**self.run_query, **more})
+
+
+def _until_arrivals_stop(result: Result) -> Result:
+    return replace(result, samples=result.arrival_samples or result.samples)
 
 
 def view_of(setup: Setup, **options: Any) -> PlaygroundView:
@@ -120,7 +146,7 @@ def render_summary(
     settings: Mapping[str, str],
     show: str = "diagram",
     log_rows: int = 5,
-    judge_run: Callable[[Result], Verdict] = judge,
+    judge_run: Callable[[Result], Diagnosis] | None = None,
 ) -> Markup:
     """Render a finished run as one card: its title, outcome, diagram and most informative log rows.
 
@@ -130,7 +156,8 @@ def render_summary(
         raise ValueError(f"show must be diagram or one of {', '.join(charts.CHARTS)}, got {show!r}")
     view = view_of(parse_setup(settings))
     rows = _pick_key_rows(view, log_rows)
-    return render("summary.html", view=view, title=title, show=show, rows=rows, outcome=judge_run(view.result))
+    outcome = judge_run(view.result) if judge_run else view.diagnosis
+    return render("summary.html", view=view, title=title, show=show, rows=rows, outcome=outcome)
 
 
 def _pick_key_rows(view: PlaygroundView, limit: int) -> list[captions.Row]:

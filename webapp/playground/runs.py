@@ -2,13 +2,16 @@
 
 from functools import cache
 
+from flask import current_app
+
 from lessons.authoring import params
 from lessons.playground.results import Result
 from lessons.playground.settings import Settings
 from lessons.playground.simulation import TooManyEventsError, simulate
 from lessons.simulation.durations import format_duration
-from webapp.playground.presets import CHAPTER_SETTINGS, EXAMPLES
-from webapp.playground.settings_parser import parse_setup
+from webapp.playground.examples import CHAPTER_SETTINGS, EXAMPLES
+from webapp.playground.settings_parser import Setup, parse_setup
+from webapp.playground.trials import Limits, Offer, find_fixes
 from webapp.runs import workers
 from webapp.runs.examples import linked_settings
 from webapp.util.cache import cached
@@ -17,6 +20,9 @@ MAX_INLINE_JOBS = 200  # A run with more is too slow to finish inline, so it isn
 MAX_JOBS = 50_000
 MAX_EVENTS = 400_000
 MAX_CACHED_FRAMES = 20_000  # A frame takes a few kilobytes.
+MAX_CACHED_ADVICE = 1_000
+RERUN_SHARE = 0.7
+"""The share of a worker's CPU time that reruns may take. The rest leaves time to report on them."""
 NO_LIMIT = "For a larger run, use “queue-lab run playground” on your own machine"
 
 
@@ -42,7 +48,24 @@ def _simulate(settings: Settings) -> Result | params.FieldError:
     except TooManyEventsError as error:
         return _too_many_events(settings, error)
     except workers.TooLargeError as error:
-        return _too_large("jobs", f"{error}. Use fewer jobs, workers or attempts, or shorten “Stop after” (run_for)")
+        return _too_large(
+            "jobs", f"{error}. Use fewer jobs, workers or attempts, or shorten “Simulate arrivals for” (run_for)"
+        )
+
+
+@cached(MAX_CACHED_ADVICE, key=lambda setup: tuple(setup.query.items()))
+def get_fixes(setup: Setup) -> tuple[Offer, ...]:
+    """Return the fixes for a run. Those that can't be tried within the server's limits are marked as not checked.
+
+    Raises as `get_result` does.
+    """
+    result, settings = get_result(setup.settings), setup.settings
+    limits = Limits(MAX_EVENTS, RERUN_SHARE * current_app.config["SIMULATION_CPU_S"])
+    is_small = settings.expected_jobs() <= MAX_INLINE_JOBS
+    try:
+        return workers.run(find_fixes, setup, result, limits, try_inline=is_small, is_example=is_example(settings))
+    except workers.TooLargeError:
+        return find_fixes(setup, result, Limits(cpu_s=0))
 
 
 def is_example(settings: Settings) -> bool:
@@ -52,7 +75,11 @@ def is_example(settings: Settings) -> bool:
 
 @cache
 def _example_settings() -> set[Settings]:
-    queries = (*(example.settings for example in EXAMPLES), *CHAPTER_SETTINGS.values(), *linked_settings("/playground"))
+    queries = (
+        *(example.settings for example in EXAMPLES.values()),
+        *CHAPTER_SETTINGS.values(),
+        *linked_settings("/playground"),
+    )
     return {parse_setup(query).settings for query in queries}
 
 
@@ -62,7 +89,10 @@ def _too_many_jobs(settings: Settings, jobs: int) -> params.FieldError:
     ):
         field, advice = "jobs", "Lower “Jobs at once” (jobs)"
     else:
-        field, advice = "run_for", "Shorten “Stop after” (run_for), or scale the rate and the workers down together"
+        field, advice = (
+            "run_for",
+            "Shorten “Simulate arrivals for” (run_for), or scale the rate and the workers down together",
+        )
     return _too_large(field, f"This run has about {jobs:,} jobs, and the limit is {MAX_JOBS:,}. {advice}")
 
 
@@ -75,7 +105,7 @@ def _too_many_events(settings: Settings, error: TooManyEventsError) -> params.Fi
     elif counts.failures > counts.jobs:
         field, advice = "attempts", "Most are retries, so lower “Attempts” or the number of jobs"
     else:
-        field, advice = "jobs", "Use fewer jobs, or shorten “Stop after” (run_for)"
+        field, advice = "jobs", "Use fewer jobs, or shorten “Simulate arrivals for” (run_for)"
     reached = f"This run reached the limit of {MAX_EVENTS:,} events after {format_duration(error.at_ms)}"
     return _too_large(field, f"{reached}. {advice}")
 

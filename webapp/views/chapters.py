@@ -19,7 +19,7 @@ from webapp.http.exceptions import BadRequestError, NotFoundError
 from webapp.http.urls import link
 from webapp.http.validation import validate_form
 from webapp.learners import answers, identity, summary
-from webapp.playground.presets import CHAPTER_SETTINGS
+from webapp.playground.examples import CHAPTER_SETTINGS
 from webapp.runs.query import (
     find_chapter,
     find_scenario,

@@ -1,8 +1,6 @@
 """The playground: a simulation of a queue system that the visitor describes."""
 
-from collections.abc import Mapping
 from dataclasses import replace
-from typing import Any
 
 from flask import Blueprint, Response, jsonify, make_response, redirect, render_template, request
 from flask.typing import ResponseReturnValue
@@ -14,10 +12,11 @@ from webapp.http.exceptions import BadRequestError
 from webapp.http.urls import link
 from webapp.http.validation import validate_choice, validate_query
 from webapp.playground import export
-from webapp.playground.fields import BASICS, GROUPS
-from webapp.playground.presets import EXAMPLES, PRESETS, switch_preset
+from webapp.playground.examples import OPENING_QUERY
+from webapp.playground.form import build_form
 from webapp.playground.rendering import PlaygroundView, render, view_of
-from webapp.playground.settings_parser import Setup, default_texts, parse_setup
+from webapp.playground.runs import get_fixes
+from webapp.playground.settings_parser import Setup, parse_setup, switch_preset
 from webapp.runs.query import PLAYBACK_FIELDS, parse_playback_options, parse_position
 from webapp.runs.responses import choose_template
 from webapp.stage import templating
@@ -30,16 +29,17 @@ bp = Blueprint("playground", __name__, url_prefix="/playground")
 @bp.get("")
 def page() -> Response:
     """Show the settings and the run, by default at its last step. Other views and htmx get only the stage."""
+    return _render_page(_parse_view())
+
+
+@bp.get("/fixes")
+def fixes() -> Response:
+    """Try fixes on a run. A script gets only the list, and a browser without JavaScript the whole page."""
     view = _parse_view()
-    html = render_template(
-        choose_template("playground/page.html", view),
-        view=view,
-        stage=render("stage.html", view=view),
-        title="Playground",
-        stylesheet="css/playground.css",
-        **_form_context(view.run_query),
-    )
-    response = make_response(html)
+    view = replace(view, offers=get_fixes(view.setup))
+    if "HX-Request" not in request.headers:
+        return _render_page(view)
+    response = make_response(render("_fixes.html", view=view))
     response.vary.add("HX-Request")
     return response
 
@@ -47,20 +47,21 @@ def page() -> Response:
 @bp.get("/apply")
 def apply() -> ResponseReturnValue:
     """Redirect the settings form, which sends every field, to the shortest URL for its run."""
-    return redirect(build_url(link("/playground"), _parse_setup("use_preset").query) + "#stage", 303)
+    return redirect(build_url(link("/playground"), _parse_setup("use_preset", "keep").query) + "#stage", 303)
 
 
 @bp.get("/run.txt")
 def text() -> Response:
     with_steps = validate_choice("steps", ("0", "1")) == "1"
     view = _parse_view("steps")
-    return Response("".join(export.text_lines(view.result, view.setup.preset, with_steps)), mimetype="text/plain")
+    lines = export.text_lines(view.setup, view.result, get_fixes(view.setup), with_steps)
+    return Response("".join(lines), mimetype="text/plain")
 
 
 @bp.get("/run.json")
 def data() -> Response:
     view = _parse_view()
-    return jsonify(export.as_data(view.setup, view.result))
+    return jsonify(export.as_data(view.setup, view.result, get_fixes(view.setup)))
 
 
 @bp.get("/stream")
@@ -83,17 +84,36 @@ def stream() -> Response:
 @bp.errorhandler(params.ValidationError)
 def invalid_settings(error: params.ValidationError) -> ResponseReturnValue:
     """Show the problems in the settings form, with everything that was typed."""
-    context = _form_context(request.args)
+    context = {"form": build_form(_given_settings("use_preset", "keep"))}
     return handle_bad_request(BadRequestError(error.problems, "Invalid settings", "playground/page.html", context))
 
 
-def _parse_setup(*extra: str) -> Setup:
-    """Return the run that the query describes, or the first example if it has no settings."""
-    validate_query(dict.fromkeys(request.args, ()))
+def _render_page(view: PlaygroundView) -> Response:
+    html = render_template(
+        choose_template("playground/page.html", view),
+        view=view,
+        stage=render("stage.html", view=view),
+        form=build_form(view.run_query, view.setup.texts),
+        title="Playground",
+        stylesheet="css/playground.css",
+    )
+    response = make_response(html)
+    response.vary.add("HX-Request")
+    return response
+
+
+def _given_settings(*extra: str) -> dict[str, str]:
+    """Return the settings in the query, moved to the preset that the form's buttons ask for, if any."""
     given = {name: text for name, text in request.args.items() if name not in (*PLAYBACK_FIELDS, *extra)}
     if "use_preset" in extra and "use_preset" in request.args:
-        given = switch_preset(given, request.args["use_preset"])
-    return parse_setup(given or EXAMPLES[0].settings)
+        return switch_preset(given, request.args["use_preset"], keep=request.args.get("keep", "").split(","))
+    return given
+
+
+def _parse_setup(*extra: str) -> Setup:
+    """Return the run that the query describes, or the opening example if it has no settings."""
+    validate_query(dict.fromkeys(request.args, ()))
+    return parse_setup(_given_settings(*extra) or OPENING_QUERY)
 
 
 def _parse_view(*extra: str) -> PlaygroundView:
@@ -106,18 +126,3 @@ def _parse_view(*extra: str) -> PlaygroundView:
     if view.playing and "step" not in request.args:
         view = view.at(1)
     return replace(view, **parse_position(view, request.args, {}))
-
-
-def _form_context(given: Mapping[str, str]) -> dict[str, Any]:
-    preset = given.get("preset", "") if given.get("preset") in PRESETS else ""
-    defaults = default_texts(preset)
-    texts = {name: given.get(name, default) for name, default in defaults.items()}
-    changed = {name for name, text in texts.items() if text and text != defaults[name]}
-    return {
-        "basics": BASICS,
-        "groups": GROUPS,
-        "presets": PRESETS,
-        "preset": preset,
-        "texts": texts,
-        "changed": changed,
-    }

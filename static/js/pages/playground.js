@@ -1,4 +1,4 @@
-// Runs the playground's form in place, and shows a progress bar during a long run. The form works without this script too.
+// Runs the playground's form in place, and loads the fixes for a run. Both work without this script too.
 
 import { showStatus } from "../lib/status.js";
 import { afterChange, stage } from "../stage/navigation.js";
@@ -7,7 +7,10 @@ const PROGRESS_DELAY_MS = 400;
 const stacked = matchMedia("(width < 1000px)");
 const form = () => document.getElementById("playground-form");
 
+/** The fields that were typed in. Choosing a product keeps them, even if they equal the old product's defaults. */
+const typed = new Set();
 let controller;
+let fixesRequest;
 
 /** Load the page for a run, and swap in its form and its stage. A newer call cancels an older one. */
 async function run(url) {
@@ -35,6 +38,33 @@ function showProgress() {
   document.getElementById("run-progress").hidden = false;
 }
 
+/** Replace the placeholder with the fixes. They are kept, because stepping through a run brings the placeholder back. */
+async function loadFixes() {
+  const placeholder = () => document.querySelector("#fixes[data-url]");
+  const url = placeholder()?.dataset.url;
+  if (!url) return;
+  if (fixesRequest?.url !== url) {
+    fixesRequest?.controller.abort();
+    const controller = new AbortController();
+    const html = fetch(url, { headers: { "HX-Request": "true" }, signal: controller.signal })
+      .then((response) => (response.ok ? response.text() : null))
+      .catch(() => null);
+    fixesRequest = { url, controller, html };
+  }
+  const message = placeholder().firstElementChild;
+  message.role = "status";
+  message.textContent = "Trying fixes on this run…";
+  const html = await fixesRequest.html;
+  if (placeholder()?.dataset.url !== url) return;
+  if (html) {
+    placeholder().outerHTML = html;
+  } else {
+    fixesRequest = null;
+    const retry = Object.assign(document.createElement("a"), { href: `${url}#fixes`, textContent: "Try again" });
+    message.replaceChildren("The fixes were not checked, because the server is busy or can't be reached. ", retry);
+  }
+}
+
 function show(page, response) {
   const newForm = page.getElementById("playground-form");
   if (!newForm) {
@@ -42,7 +72,7 @@ function show(page, response) {
     return;
   }
   const focusedId = document.activeElement.id;
-  for (const group of form().querySelectorAll("details[open]")) page.getElementById(group.id).open = true;
+  for (const group of form().querySelectorAll("details[open]")) page.getElementById(group.id)?.setAttribute("open", "");
   form().replaceWith(newForm);
   stage().replaceWith(page.getElementById("stage"));
   if (!response.ok) {
@@ -51,20 +81,29 @@ function show(page, response) {
   }
   // A setting moves up the form once it's changed, so follow it.
   document.getElementById(focusedId)?.focus({ preventScroll: !focusedId.startsWith("setting-") });
+  if (document.activeElement === document.body) document.getElementById("play")?.focus({ preventScroll: true });
   afterChange();
-  if (stacked.matches && !focusedId.startsWith("preset-")) stage().scrollIntoView();
+  if (!stacked.matches) scrollTo({ top: 0 });
+  else if (!focusedId.startsWith("preset-")) stage().scrollIntoView();
 }
 
 document.addEventListener("submit", (event) => {
   if (event.target !== form()) return;
   event.preventDefault();
-  run(new URL(`${form().action}?${new URLSearchParams(new FormData(form(), event.submitter))}`));
+  const query = new URLSearchParams(new FormData(form(), event.submitter));
+  if (query.has("use_preset")) query.set("keep", [...typed].join());
+  run(new URL(`${form().action}?${query}`));
+});
+
+document.addEventListener("input", ({ target }) => {
+  if (target.form === form()) typed.add(target.name);
 });
 
 document.addEventListener("click", (event) => {
-  const link = event.target.closest("a[data-example]");
+  const link = event.target.closest("a[data-run]");
   if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return;
   event.preventDefault();
+  if ("example" in link.dataset) typed.clear();
   run(new URL(link.href));
 });
 
@@ -72,4 +111,7 @@ document.addEventListener("click", (event) => {
 document.addEventListener("stage:change", () => {
   const { session } = form().dataset;
   if (session !== undefined && session !== stage().dataset.session) location.reload();
+  else loadFixes();
 });
+
+loadFixes();

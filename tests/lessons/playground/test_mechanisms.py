@@ -4,7 +4,7 @@ from dataclasses import fields
 
 import pytest
 
-from lessons.playground.settings import DAY, HOUR, MINUTE, SECOND, JobType, Pool, Rate, Settings, Subscription
+from lessons.playground.settings import DAY, HOUR, MINUTE, SECOND, JobType, Pool, Rate, Settings, Subscription, Traits
 from lessons.playground.simulation import TooManyEventsError, simulate
 
 
@@ -180,8 +180,70 @@ def test_strict_ordering_holds_later_jobs_behind_a_redelivery(ordered, expected)
 def test_serving_policy_decides_each_queues_share(serve, low_share):
     job_types = (JobType("low", "low", jobs=500), JobType("high", "high", jobs=500, start_ms=1))
     pool = Pool(workers=1, listen=(Subscription("high", 3), Subscription("low", 1)))
-    low, _ = simulate(Settings(job_types, (pool,), serve=serve, run_for_ms=400 * SECOND)).types
-    assert low.done / 400 == pytest.approx(low_share, abs=0.06)
+    samples = simulate(Settings(job_types, (pool,), serve=serve)).samples
+    low, _ = next(frame.queues for frame in samples if frame.at_ms == 400 * SECOND)
+    assert (500 - low.waiting) / 400 == pytest.approx(low_share, abs=0.06)
+
+
+def test_jobs_finish_after_arrivals_stop():
+    result = run(jobs=0, rate=Rate(2, SECOND), workers=1, run_for_ms=10 * SECOND)
+    assert (result.at_stop.at_ms, result.at_stop.waiting, result.types[0].done_at_stop) == (10 * SECOND, 10, 10)
+    assert (result.final.at_ms, result.counts.done) == (20 * SECOND, 20)
+
+
+def test_endless_retries_cut_a_run_short(monkeypatch):
+    monkeypatch.setattr("lessons.playground.simulation.MAX_REDELIVERIES", 40)
+    result = run(failure_rate=100, attempts=1_000)
+    assert (result.cut_short, result.counts.redeliveries, result.counts.unfinished) == (True, 51, 1)
+
+
+@pytest.mark.parametrize(("protection", "effects"), [("none", 4), ("check", 4), ("consumer", 1), ("key", 1)])
+def test_run_that_fails_after_its_side_effect_repeats_it(protection, effects):
+    counts = run(fail_first=3, effect="start", protection=protection).counts
+    assert (counts.effects, counts.failures, counts.done) == (effects, 3, 1)
+
+
+def test_consumer_recognizes_a_retry_that_was_enqueued_as_a_new_message():
+    assert run(fail_first=1, effect="start", protection="consumer", ack="start").counts.effects == 1
+
+
+@pytest.mark.parametrize(("batch", "effects", "dead"), [("no", 3, 1), ("whole", 4, 4), ("items", 3, 1)])
+def test_one_bad_job_fails_a_whole_batch(batch, effects, dead):
+    job_types = (JobType("before", jobs=2), JobType("bad", jobs=1, failure_rate=100), JobType("after", jobs=1))
+    settings = Settings(job_types, (Pool(workers=1, prefetch=3),), batch=batch, retry="lease", redeliveries=1)
+    counts = simulate(settings).counts
+    assert (counts.effects, counts.dead) == (effects, dead)
+
+
+@pytest.mark.parametrize(("batch", "done", "dead"), [("no", 5, 0), ("whole", 0, 5), ("items", 3, 2)])
+def test_timeout_applies_to_a_whole_batch(batch, done, dead):
+    counts = run(jobs=5, workers=1, prefetch=4, batch=batch, timeout_ms=3_500, attempts=1).counts
+    assert (counts.done, counts.dead) == (done, dead)
+
+
+def test_one_worker_fills_its_batch_and_acks_it_at_the_end():
+    result = run(jobs=4, prefetch=2, batch="whole")
+    acks = [(at_ms / SECOND, event.worker) for at_ms, event in result.events if event.kind == "ack"]
+    assert acks == [(1, "B"), (3, "A"), (3, "A"), (3, "A")]
+
+
+def test_crash_repeats_the_finished_jobs_of_a_batch():
+    result = run(jobs=3, workers=1, prefetch=2, batch="items", crash_at_ms=2_500)
+    assert (result.counts.done, result.reasons("duplicate")) == (3, {"crash": 2})
+
+
+def test_blocking_job_delays_the_heartbeats_and_the_end_of_other_jobs():
+    blocker = JobType("blocker", jobs=1, start_ms=9 * SECOND, duration_ms=15 * SECOND, blocks_heartbeat=True)
+    job_types = (JobType(jobs=1, duration_ms=12 * SECOND), blocker)
+    result = simulate(Settings(job_types, (Pool(workers=1, slots=2),), lease_ms=20 * SECOND, heartbeat_ms=10 * SECOND))
+    assert (seconds_of(result, "lease-expired"), seconds_of(result, "effect")) == ([20], [24, 24])
+    assert result.reasons("lease-expired") == {"blocked": 1}
+
+
+@pytest.mark.parametrize(("grace_ms", "second_start"), [(MINUTE, 10), (SECOND, 30)])
+def test_worker_may_keep_its_prefetched_jobs_until_a_clean_exit(grace_ms, second_start):
+    options = {"jobs": 2, "workers": 1, "prefetch": 1, "ack": "start", "duration_ms": 5 * SECOND, "deploy_at_ms": 1}
+    assert starts(run(grace_ms=grace_ms, traits=Traits(releases_on_shutdown=False), **options)) == [0, second_start]
 
 
 def test_event_limit_stops_a_run():

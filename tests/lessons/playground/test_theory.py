@@ -86,7 +86,7 @@ systems = st.builds(
     pools=st.lists(pools, min_size=1, max_size=2).map(tuple),
     **dict.fromkeys(["tick_ids", "ordered", "hold_delayed", "drop_prefetched"], st.booleans()),
     **dict.fromkeys(["again_as", "serve", "late_ack", "retry", "jitter", "ack", "after_grace"], ...),
-    **dict.fromkeys(["effect", "protection", "on_conflict"], ...),
+    **dict.fromkeys(["effect", "protection", "on_conflict", "batch", "traits"], ...),
     **dict.fromkeys(["run_for_ms", "enqueue_again_ms", "dedup_window_ms", "lease_ms", "timeout_ms"], maybe_times),
     **dict.fromkeys(["expiry_ms", "crash_at_ms", "restart_after_ms", "deploy_at_ms"], maybe_times),
     **dict.fromkeys(["lease_check_ms", "backoff_ms", "outage_for_ms", "grace_ms", "data_lag_ms"], st.just(0) | times),
@@ -121,8 +121,10 @@ def test_job_counts_add_up_for_any_settings(until_reached):
         assert sum(job_type.done for job_type in result.types) == counts.done
         if system.ack == "after":
             assert counts.lost == 0
-        if system.protection in ("consumer", "key"):
+        if system.protection == "key":
             assert counts.duplicated == 0
+        assert result.errors.total() == counts.failures
+        assert "" not in result.reasons("duplicate", "lost", "exhausted")
         assert len(result.steps) <= monitor.MAX_DETAILED_STEPS
         assert len(result.samples) <= monitor.MAX_SAMPLES + 1
         seen.update(name for name in (*STATES, "duplicated", "skipped") if getattr(counts, name))

@@ -1,18 +1,15 @@
 """Problems that people have reported with real queues, reproduced with their own numbers."""
 
-from urllib.parse import parse_qsl
-
 import pytest
 
-from lessons.catalog import causes
 from lessons.playground.settings import DAY, HOUR, MINUTE, SECOND
-from lessons.playground.simulation import simulate
+from tests.webapp.playground.helpers import Report
+from webapp.playground.diagnosis import diagnose
 from webapp.playground.settings_parser import parse_setup
-from webapp.playground.verdict import judge
 
 
 def run(query):
-    return simulate(parse_setup(dict(parse_qsl(query))).settings)
+    return Report(query).result
 
 
 def starts(result):
@@ -20,9 +17,9 @@ def starts(result):
 
 
 def explanation(result):
-    verdict = judge(result)
-    assert verdict.status == "bad"
-    return " ".join(finding.text for finding in verdict.findings)
+    diagnosis = diagnose(parse_setup({}), result)
+    assert diagnosis.status in ("bad", "warning")
+    return " ".join(remark.text for remark in diagnosis.remarks)
 
 
 def test_long_job_starts_on_another_worker_every_hour():
@@ -53,12 +50,12 @@ def test_celery_crash_loses_only_the_running_job():
 def test_queue_without_workers_only_gets_older():
     result = run("listen=mail,reports&run_for=3d")
     assert (result.counts.failures, result.final.oldest_ms) == (0, 3 * DAY)
-    assert "default" in explanation(result)
+    assert "No worker listens" in explanation(result)
 
 
 def test_bullmq_drops_an_id_that_it_has_completed():
     query = "preset=bullmq&enqueue_again=2s&again_as=new-work"
-    assert "removeOnComplete" in explanation(run(query))
+    assert "removeOnComplete" in Report(query).offers[0].steps[0].config
     assert run(f"{query}&dedup_window=0s").counts.done == 2
 
 
@@ -72,30 +69,30 @@ def test_email_waits_behind_long_jobs_unless_it_has_its_own_queue():
     query = "jobs=1&start=1s&b.jobs=2&b.duration=14h&lease=1d"
     shared, separate = run(query), run(f"{query}&queue=mail&listen=default&extra.workers=1&extra.listen=mail")
     assert shared.types[0].waits.max_ms == 14 * HOUR - SECOND
-    assert "own queue" in explanation(shared)
-    assert (separate.types[0].waits.max_ms, judge(separate).status) == (0, "good")
+    assert "own queue" in Report(query).offers[0].title
+    assert separate.types[0].waits.max_ms == 0
 
 
 def test_strict_priority_starves_the_low_queue_and_weights_do_not():
     query = "rate=5/s&queue=high&b.jobs=5&b.queue=low&b.start=10s&workers=1&slots=5&listen=high:3,low&run_for=1m"
     strict = run(f"{query}&serve=strict")
-    assert strict.types[1].done == 0
+    assert strict.types[1].done_at_stop == 0
     assert "strict priority" in explanation(strict)
-    assert run(f"{query}&serve=weighted").types[1].done == 5
+    assert run(f"{query}&serve=weighted").types[1].done_at_stop == 5
 
 
 @pytest.mark.parametrize(("run_for", "waiting"), [("1m", 120), pytest.param("1h", 7_200, marks=pytest.mark.slow)])
-def test_backlog_grows_and_the_advised_workers_drain_it(run_for, waiting):
+def test_backlog_grows_and_two_spare_workers_drain_it(run_for, waiting):
     result = run(f"rate=12/s&workers=10&run_for={run_for}")
-    assert result.final.waiting == waiting
-    assert "12 to keep up, and 14 to clear" in explanation(result)
-    assert run(f"jobs={waiting}&rate=12/s&workers=14&run_for={run_for}").final.waiting <= 1
+    assert result.at_stop.waiting == waiting
+    assert "needs 12 busy slots and has 10" in explanation(result)
+    assert run(f"jobs={waiting}&rate=12/s&workers=14&run_for={run_for}").at_stop.waiting <= 1
 
 
 def test_single_relay_that_crashes_publishes_out_of_order():
     result = run("name=row&jobs=2&workers=1&crash_at=500ms")
     assert [event.job for _, event in result.events if event.kind == "effect"] == ["row-2", "row-1"]
-    assert "overtake" in explanation(result)
+    assert "overtook" in explanation(result)
 
 
 @pytest.mark.parametrize(("on_conflict", "done"), [("dead-letter", 0), ("retry", 1)])
@@ -123,11 +120,13 @@ CELERY = "preset=celery&lease=5s&lease_check=1s&duration=9s"
 
 
 def effects(result):
-    return [event.job for _, event in result.events if event.kind in ("effect", "duplicate")]
+    """Return the side effects in the 65 s that the real runs lasted."""
+    events = (event for at_ms, event in result.events if at_ms <= 65 * SECOND)
+    return [event.job for event in events if event.kind in ("effect", "duplicate")]
 
 
 def test_one_celery_worker_repeats_a_slow_task_with_late_acks():
-    assert effects(run(f"{CELERY}&workers=1&prefetch=0&ack=after&run_for=65s")) == ["email-1"] * 7
+    assert effects(run(f"{CELERY}&workers=1&prefetch=0&ack=after")) == ["email-1"] * 7
 
 
 def test_a_second_celery_worker_ends_the_loop_after_two_runs():
@@ -135,7 +134,7 @@ def test_a_second_celery_worker_ends_the_loop_after_two_runs():
 
 
 def test_celery_repeats_its_one_prefetched_task_and_never_starts_the_next():
-    assert effects(run(f"{CELERY}&workers=1&jobs=3&prefetch=1&run_for=65s")) == ["email-1", *["email-2"] * 6]
+    assert effects(run(f"{CELERY}&workers=1&jobs=3&prefetch=1")) == ["email-1", *["email-2"] * 6]
 
 
 def test_celery_with_prefetch_disabled_runs_each_slow_task_once():
@@ -168,46 +167,24 @@ def test_job_only_finds_its_record_if_it_starts_after_the_lag(delay, done):
     assert run(f"preset=sidekiq&attempts=1&data_lag=1s&delay={delay}").counts.done == done
 
 
-def linked_causes(result):
-    return [causes.cause(slug).slug for finding in judge(result).findings for slug in finding.causes]
-
-
 @pytest.mark.parametrize(
-    ("query", "cause", "advised", "fix"),
+    ("query", "cause", "fix"),
     [
-        ("preset=celery&delay=118m", "delayed-job-outlasts-lease", "1 h 58 min", "lease=119m"),
-        ("preset=celery&jobs=22&duration=100m&workers=1", "lease-expires-in-prefetch", "6 h 40 min", "lease=401m"),
-        ("preset=celery&jobs=22&duration=100m&workers=1", "lease-expires-in-prefetch", "Prefetch to 0", "prefetch=0"),
-        ("preset=sqs&jobs=4&duration=12s&workers=1&prefetch=3", "lease-expires-in-prefetch", "48 s", "lease=49s"),
-        ("preset=celery&duration=2h&ack=after", "lease-too-short", "2 h", "lease=121m"),
-        ("preset=bullmq&duration=100m&lease=1h&heartbeat=90m", "blocked-heartbeat", "30 min", "heartbeat=30m"),
+        ("preset=celery&delay=118m", "delayed-job-outlasts-lease", {"lease": "3h"}),
+        ("preset=celery&jobs=22&duration=100m&workers=1", "lease-expires-in-prefetch", {"prefetch": "0"}),
+        ("preset=sqs&jobs=4&duration=12s&workers=1&prefetch=3", "lease-expires-in-prefetch", {"lease": "75s"}),
+        ("preset=celery&duration=2h&ack=after", "lease-too-short", {"lease": "3h"}),
+        ("preset=bullmq&duration=100m&lease=1h&heartbeat=90m", "blocked-heartbeat", {"heartbeat": "20m"}),
     ],
 )
-def test_advice_names_the_cause_and_a_value_that_fixes_the_run(query, cause, advised, fix):
-    result = run(query)
-    assert linked_causes(result) == [cause]
-    assert advised in explanation(result)
-    assert judge(run(f"{query}&{fix}")).status == "good"
+def test_advice_names_the_cause_and_a_value_that_fixes_the_run(query, cause, fix):
+    report = Report(query)
+    assert report.diagnosis.remarks[0].causes == (cause,)
+    assert fix in report.changes
 
 
-@pytest.mark.parametrize(("preset", "is_suggested"), [("celery", False), ("sqs", True)])
-def test_heartbeat_is_only_suggested_where_a_lease_can_be_renewed(preset, is_suggested):
-    finding = judge(run(f"preset={preset}&duration=90m&lease=1h&ack=after&prefetch=0"), preset).findings[0]
-    assert ("heartbeat" in finding.text) == is_suggested
-
-
-# These runs either succeed in the end, or can't be told from any other run of errors.
-NOT_DIAGNOSED = {"backoff-too-long", "no-backoff", "permanent-errors-retried"}
-
-
-@pytest.mark.parametrize(
-    "cause",
-    [
-        cause
-        for cause in causes.causes()
-        if cause.broken and cause.broken.in_playground and cause.slug not in NOT_DIAGNOSED
-    ],
-    ids=lambda cause: cause.slug,
-)
-def test_a_causes_broken_run_links_back_to_it(cause):
-    assert cause.slug in linked_causes(simulate(parse_setup(cause.broken.settings).settings))
+@pytest.mark.parametrize(("preset", "is_offered"), [("celery", False), ("sqs", True)])
+def test_heartbeat_is_only_offered_where_a_lease_can_be_renewed(preset, is_offered):
+    changes = Report(f"preset={preset}&duration=90m&lease=1h&ack=after&prefetch=0").changes
+    assert changes
+    assert any("heartbeat" in each for each in changes) == is_offered

@@ -12,8 +12,9 @@ from lessons.playground.results import EventKind
 from webapp import cli
 from webapp.playground import runs
 from webapp.playground.captions import STEPS
+from webapp.playground.examples import CHAPTER_SETTINGS, EXAMPLES
 from webapp.playground.fields import BASICS, FIELDS, GROUPS
-from webapp.playground.presets import CHAPTER_SETTINGS, EXAMPLES, PRESETS
+from webapp.playground.products import PRESET_NAMES, PRODUCTS
 from webapp.playground.rendering import render_summary
 from webapp.playground.settings_parser import default_texts, parse_setup
 
@@ -26,14 +27,32 @@ def submit(client, **changes):
     return dict(parse_qsl(urlsplit(response.location).query))
 
 
-def test_opens_with_a_finished_example_and_a_few_settings(soup):
+def test_opens_with_an_example_that_has_no_settings_below_the_basics(soup):
     html = soup("/playground")
     form = html.select_one("[data-testid=settings]")
     visible = {field["name"] for field in form.select(".field [name]") if not field.find_parent("details")}
-    assert visible == {field.name for field in BASICS.fields} | EXAMPLES[0].settings.keys()
+    assert visible == {field.name for field in BASICS.fields}
     assert form.select("details[open]") == []
     assert len(html.select("[data-testid=charts] svg")) == 4
-    assert html.select_one("[data-testid=outcome]")["data-status"] == "good"
+    assert html.select_one("[data-testid=outcome]").text.strip() == "Ran twice"
+
+
+def test_numbers_typed_over_the_opening_example_get_their_own_result(client, soup):
+    form = soup("/playground").select_one("[data-testid=settings]")
+    fields = {field["name"]: field["value"] for field in form.select("input[name]")}
+    html = soup(f"/playground?{urlencode(submit(client, **fields | {'duration': '45 min', 'lease': '30 min'}))}")
+    assert html.select_one("[data-testid=outcome]").text.strip() == "Ran twice"
+    assert not html.select("[data-testid=leftovers]")
+
+
+def test_leftovers_of_an_example_are_listed_and_can_be_removed(client, soup):
+    crash = {**EXAMPLES["crash"].settings, "example": "crash"}
+    assert not soup(f"/playground?{urlencode(crash)}").select("[data-testid=leftovers]")
+
+    query = submit(client, **crash | {"jobs": "20", "workers": "3", "prefetch": "0"})
+    note = soup(f"/playground?{urlencode(query)}").select_one("[data-testid=leftovers]")
+    assert "Ack: When the job starts · Worker A crashes at: 4.5 s." in note.text
+    assert note.a["href"] == "/playground?jobs=20&workers=3"
 
 
 def test_every_setting_is_in_the_form_once():
@@ -50,14 +69,14 @@ def test_every_event_has_a_caption():
     assert set(get_args(EventKind)) - set(STEPS) == set()
 
 
-@pytest.mark.parametrize("example", EXAMPLES, ids=lambda example: example.title)
+@pytest.mark.parametrize("example", EXAMPLES.values(), ids=lambda example: example.title)
 def test_examples_are_written_in_their_shortest_form(example):
     assert parse_setup(example.settings).query == example.settings
 
 
-@pytest.mark.parametrize("name", PRESETS)
+@pytest.mark.parametrize("name", PRESET_NAMES)
 def test_preset_says_what_it_leaves_out(soup, name):
-    assert PRESETS[name].leaves_out in soup(f"/playground?preset={name}").select_one("[data-testid=preset-note]").text
+    assert PRODUCTS[name].leaves_out in soup(f"/playground?preset={name}").select_one("[data-testid=preset-note]").text
 
 
 @pytest.mark.parametrize("slug", CHAPTER_SETTINGS)
@@ -73,6 +92,40 @@ def test_form_redirects_to_the_shortest_url(client):
 def test_switching_presets_keeps_the_workload(client):
     assert submit(client, preset="celery", jobs="3", use_preset="sqs") == {"preset": "sqs", "jobs": "3"}
     assert submit(client, preset="celery", jobs="3", use_preset="") == {"jobs": "3"}
+
+
+def test_choosing_a_product_keeps_what_was_typed(client):
+    assert submit(client, lease="2m", attempts="7", use_preset="celery").items() >= {("lease", "2m"), ("attempts", "7")}
+    assert submit(client, lease="30s", keep="lease", use_preset="celery")["lease"] == "30s"
+    assert submit(client, preset="celery", lease="600", use_preset="bullmq")["lease"] == "10m"
+
+
+@pytest.mark.parametrize(
+    ("preset", "name", "own_name"),
+    [
+        ("celery", "lease", "visibility_timeout"),
+        ("celery", "attempts", "max_retries + 1"),
+        ("bullmq", "lease", "lockDuration"),
+        ("sqs", "attempts", "maxReceiveCount"),
+        ("sqs", "prefetch", "(BatchSize or MaxNumberOfMessages) − 1"),
+    ],
+)
+def test_fields_carry_the_products_names_and_are_not_folded_away(soup, preset, name, own_name):
+    label = soup(f"/playground?preset={preset}").select_one(f"label[for=setting-{name}]")
+    assert (label.code.text, label.find_parent("details")) == (own_name, None)
+
+
+def test_derived_setting_stays_empty_so_that_it_follows_the_others(client, soup):
+    field = soup("/playground?preset=bullmq&lease=10000").select_one("[name=heartbeat]")
+    assert (field["value"], field["placeholder"]) == ("", "Auto: 5 s")
+    assert "heartbeat" not in submit(client, preset="bullmq", lease="10000")
+
+
+def test_form_only_offers_what_the_product_has_unless_it_was_typed(soup):
+    form = soup("/playground?preset=celery&heartbeat=5s").select_one("[data-testid=settings]")
+    assert not form.select("[name=ordered]")
+    assert [option["value"] for option in form.select("[name=ack] option")] == ["after", "start"]
+    assert form.select_one("#setting-heartbeat-help").text == "Celery has no such setting, so this is ignored."
 
 
 def test_small_run_reads_as_a_step_log(soup):
@@ -99,10 +152,13 @@ def test_stream_plays_the_remaining_steps(client):
         ("listen=a,a", "listen"),
         ("queue=<b>", "queue"),
         ("preset=kafka", "preset"),
+        ("example=nope", "example"),
+        ("attempts=lots", "attempts"),
         ("wokers=2", "wokers"),
         ("jobs=1&jobs=2", "jobs"),
         ("jobs=1&b.jobs=1&b.name=email", "b.name"),
         ("rate=1/s&start=1h&until=1m", "until"),
+        ("rate=1/s&start=1h&run_for=1m", "run_for"),
         ("pace=x", "pace"),
         ("jobs=50001", "jobs"),
         ("rate=100/s&run_for=1d", "run_for"),
@@ -125,7 +181,7 @@ def test_invalid_form_shows_what_was_typed_and_an_example(client):
 
 
 def test_changed_settings_are_outside_the_folded_groups(soup):
-    form = soup("/playground?preset=celery&delay=230s&b.jobs=2").select_one("[data-testid=settings]")
+    form = soup("/playground?delay=230s&b.jobs=2").select_one("[data-testid=settings]")
     fields = form.select(".field [name]")
     visible = [field["name"] for field in fields if not field.find_parent("details")]
     assert visible == [*(field.name for field in BASICS.fields), "delay", "b.jobs"]
@@ -137,10 +193,46 @@ def test_durations_and_rates_can_be_written_out(client):
     assert query == {"rate": "5/h", "delay": "118m", "lease": "never", "rate_limit": "100/15m"}
 
 
-def test_finding_links_to_its_cause_and_names_the_presets_setting(soup):
-    (cause,) = soup("/playground?preset=celery&delay=118m").select("[data-testid=cause]")
-    assert cause.a["href"] == "/troubleshoot/delayed-job-outlasts-lease"
-    assert cause.code.text == "visibility_timeout"
+def test_page_shows_the_status_and_its_cause_without_trying_fixes(soup, monkeypatch):
+    monkeypatch.delattr(runs, "find_fixes")
+    html = soup("/playground?preset=celery&delay=118m")
+    assert html.select_one("[data-testid=cause]")["href"] == "/troubleshoot/delayed-job-outlasts-lease"
+    assert html.select_one("[data-testid=fixes] a")["href"] == "/playground/fixes?preset=celery&jobs=1&delay=118m#fixes"
+
+
+@pytest.mark.parametrize("headers", [{}, {"HX-Request": "true"}], ids=["page", "fragment"])
+def test_fix_shows_its_effect_cost_and_setting_and_links_to_the_fixed_run(client, soup, headers):
+    response = client.get("/playground/fixes?preset=celery&delay=118m", headers=headers)
+    html = BeautifulSoup(response.text, "html.parser")
+    fix = html.select_one("[data-testid=fix]")
+    assert " ".join(fix.text.split()) == (
+        "Lengthen the lease to 3 h Duplicates: 1 → 0 In Celery: visibility_timeout = 10800 "
+        "Cost: After a crash, jobs take up to 3 h to come back. Result: Done Apply"
+    )
+    assert soup(fix.a["href"]).select_one("[data-testid=outcome]")["data-status"] == "good"
+    assert bool(html.select("form")) == (not headers)
+
+
+def test_healthy_run_has_no_fixes_and_a_hopeless_one_says_so(soup):
+    assert not soup("/playground/fixes?jobs=3").select("[data-testid=fixes]")
+    assert "no setting" in soup("/playground/fixes?failure_rate=100&attempts=1").select_one("[data-testid=fixes]").text
+
+
+def test_fixes_beyond_the_servers_limits_are_not_checked(client, soup, monkeypatch):
+    monkeypatch.setattr(runs, "RERUN_SHARE", 0)
+    fix = client.get("/playground/run.json?duration=47s").json["fixes"][0]
+    assert (fix["title"], fix["checked"], fix["effects"]) == ("Renew the lease every 10 s", False, [])
+    fixes = soup("/playground/fixes?duration=47s").select_one("[data-testid=fixes]")
+    assert (fixes.h2.text, fixes.select_one(".pill").text) == ("Possible fixes", "Not checked")
+
+
+def test_fixes_are_not_checked_if_their_worker_runs_out_of_time(client, monkeypatch):
+    def run_out(*args, **options):
+        raise runs.workers.TooLargeError
+
+    client.get("/playground?duration=48s")
+    monkeypatch.setattr(runs.workers, "run", run_out)
+    assert {fix["checked"] for fix in client.get("/playground/run.json?duration=48s").json["fixes"]} == {False}
 
 
 @pytest.mark.parametrize(
@@ -219,7 +311,7 @@ def test_any_valid_settings_render_or_are_refused_as_too_large(app, monkeypatch)
     @settings(max_examples=30)
     @given(st.lists(entries, min_size=1, max_size=15).map(dict))
     def check(query):
-        response = app.test_client().get(f"/playground?{urlencode(query)}")
+        response = app.test_client().get(f"/playground/fixes?{urlencode(query)}")
         assert response.status_code in (200, 400)
 
     check()

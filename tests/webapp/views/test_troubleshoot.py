@@ -152,19 +152,19 @@ def test_an_email_waits_behind_long_jobs_unless_it_has_its_own_queue(find):
 def test_strict_priority_starves_the_low_queue_and_weights_do_not(find):
     page = find("low priority queue never runs")
     strict, weighted = (run(page, slots="5", rate="5/s", serve=serve).types[-1] for serve in ("strict", "weighted"))
-    assert strict.done == 0
-    assert weighted.done > 0.9 * weighted.jobs
+    assert strict.done_at_stop == 0
+    assert weighted.done_at_stop > 0.9 * weighted.jobs
 
 
 def test_the_backlog_grows_by_the_difference_between_the_rates(find):
     page = find("queue is growing and we are falling behind")
-    assert run(page, rate="12/s", workers="10", run_for="5m").final.waiting == 2 * 300
+    assert run(page, rate="12/s", workers="10", run_for="5m").at_stop.waiting == 2 * 300
 
 
 @pytest.mark.slow
 def test_an_hour_leaves_7200_waiting_and_24_workers_drain_them_in_ten_minutes(soup):
     page = soup("/troubleshoot/too-few-workers")
-    assert run(page, rate="12/s", workers="10", run_for="1h").final.waiting == 7_200
+    assert run(page, rate="12/s", workers="10", run_for="1h").at_stop.waiting == 7_200
     draining = run(page, jobs="7200", rate="12/s", workers="24")
     drained_at_ms = next(frame.at_ms for frame in draining.samples[1:] if not frame.waiting)
     assert drained_at_ms == pytest.approx(10 * MINUTE, rel=0.02)
