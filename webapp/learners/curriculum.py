@@ -1,13 +1,23 @@
 """The things a learner can complete. This is the only module in the package that reads the lesson content."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
+from lessons.authoring.params import ValidationError
 from lessons.authoring.predictions import Prediction
 from lessons.build_it.rounds import ROUNDS
 from lessons.catalog import contents, exercises
 
 RETIRED_EXERCISES = ("refuse-a-stale-ack", "renew-a-lease", "replay-dead-letters")
 """Exercises that have left the lesson, but that an exported progress file may still mention."""
+RETIRED_GOALS = (
+    "dead-in-three",
+    "duplicate-receipt",
+    "past-the-limit",
+    "crashes-are-dead-lettered",
+    "lease-renewed",
+    "given-back",
+)
+"""The same for goals."""
 
 
 def chapter_titles() -> dict[str, str]:
@@ -52,6 +62,17 @@ def judge_prediction(name: str, answer: str) -> tuple[str, bool] | None:
     if option is None:
         return None
     return option.key, option.correct
+
+
+def rejects_settings(path: str, settings: Mapping[str, str]) -> bool:
+    """Return whether there is a scenario at "chapter" or "chapter/name" that doesn't accept these settings."""
+    try:
+        contents.scenario(path).parse(settings)
+    except KeyError:
+        return False
+    except ValidationError:
+        return True
+    return False
 
 
 def _chapters(slug: str | None) -> Sequence[contents.Chapter]:

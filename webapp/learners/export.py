@@ -57,10 +57,11 @@ def parse_export(content: bytes) -> Progress:
     exercises = [
         item for item in root.objects("exercises") if item.data.get("name") not in curriculum.RETIRED_EXERCISES
     ]
+    goals = [item for item in root.objects("goals") if item.data.get("name") not in curriculum.RETIRED_GOALS]
     return Progress(
         chapters=_parse_completions(root.objects("chapters"), curriculum.chapter_titles()),
         exercises=_parse_completions(exercises, curriculum.exercise_titles()),
-        goals=_parse_completions(root.objects("goals"), curriculum.goal_titles()),
+        goals=_parse_completions(goals, curriculum.goal_titles()),
         predictions=_parse_predictions(root.objects("predictions")),
         attempts=tuple(_parse_attempt(item) for item in root.objects("quiz")),
         place=root.string("place", PLACE_PATTERN.pattern, "a URL such as /retries?step=3") if has_place else None,

@@ -6,7 +6,7 @@ from typing import Any
 from webapp.db import DatabaseUnavailable
 from webapp.learners import curriculum, identity
 from webapp.learners.models import Attempt, Progress
-from webapp.learners.places import describe_place
+from webapp.learners.places import describe_place, drop_retired_settings
 from webapp.learners.repository import Learner
 
 
@@ -61,7 +61,8 @@ def summarize(progress: Progress) -> Summary:
     """Combine stored progress with the current lesson content."""
     chapters = [_summarize_chapter(progress, slug, title) for slug, title in curriculum.chapter_titles().items()]
     exercise_titles = curriculum.exercise_titles()
-    place_title = describe_place(progress.place) if progress.place else None
+    place = drop_retired_settings(progress.place) if progress.place else None
+    place_title = describe_place(place) if place else None
     return Summary(
         chapters=chapters,
         read={chapter.slug: chapter.read_at for chapter in chapters if chapter.read_at},
@@ -71,7 +72,7 @@ def summarize(progress: Progress) -> Summary:
         goals_reached=sum(len(chapter.goals) for chapter in chapters),
         attempts=progress.attempts,
         best_score=max((attempt.score for attempt in progress.attempts if not attempt.first_unanswered), default=None),
-        place=progress.place if place_title else None,
+        place=place if place_title else None,
         place_title=place_title,
     )
 
