@@ -32,8 +32,8 @@ def publish(
     are derived from `event_id`, so queues that already have the job ignore it.
     """
     job_ids = []
-    for subscriber in subscribers:
-        job_id = f"{event_id}:{subscriber.name}"
-        subscriber.queue.enqueue(subscriber.job_type, payload, job_id)
+    for sub in subscribers:
+        job_id = f"{event_id}:{sub.name}"
+        sub.queue.enqueue(sub.job_type, payload, job_id)
         job_ids.append(job_id)
     return job_ids

@@ -8,7 +8,6 @@ from lessons.authoring import components
 from lessons.authoring.diagram import Box, Diagram, Figure, Layout, Path, Rect, Shape, Text, Tone, Wire, Zone
 from lessons.authoring.moment import Moment
 from lessons.chapters.c01_sync_checkout import services
-from lessons.chapters.c01_sync_checkout.programs import TOTAL_NAIRA
 from lessons.simulation import facts
 from lessons.simulation.durations import format_duration
 from lessons.simulation.narration import times
@@ -51,15 +50,15 @@ INLINE_TALL = Layout(
 )
 QUEUED_TALL = Layout(
     360,
-    554,
+    518,
     {
-        "screen": (0, 0, 174, 108),
-        "bank": (180, 0, 180, 108),
-        "checkout": (0, 144, 360, 156),
-        "jobs": (0, 330, 190, 116),
-        WORKER: (246, 330, 114, 116),
-        "Ada": (0, 478, 184, 76),
-        PROVIDER: (210, 478, 150, 76),
+        "screen": (0, 0, 174, 88),
+        "bank": (180, 0, 180, 88),
+        "checkout": (0, 118, 360, 148),
+        "jobs": (0, 296, 190, 116),
+        WORKER: (246, 296, 114, 116),
+        "Ada": (0, 442, 184, 76),
+        PROVIDER: (210, 442, 150, 76),
     },
 )
 
@@ -128,11 +127,12 @@ def shared_wires(moment: Moment, sender: str) -> list[Wire]:
     fact = moment.fact
     effect = fact.kind if isinstance(fact, facts.SideEffect) else None
     is_emailing = getattr(fact, "activity", None) == services.EMAILING
-    is_undelivered = moment.steps(facts.CallFailed) and moment.state.statuses.get(PROVIDER)
+    failed = fact.service if isinstance(fact, facts.CallFailed) else None
+    is_undelivered = moment.steps(facts.CallFailed, service=PROVIDER) and moment.state.statuses.get(PROVIDER)
     return [
         Wire("checkout", "screen", "response", tone(moment.step is response(moment))),
-        Wire("checkout", "bank", "charge", tone(effect == "charge")),
-        Wire(sender, PROVIDER, "email", "bad" if isinstance(fact, facts.CallFailed) else tone(is_emailing)),
+        Wire("checkout", "bank", "charge", "bad" if failed == services.PAYMENTS else tone(effect == "charge")),
+        Wire(sender, PROVIDER, "email", "bad" if failed == PROVIDER else tone(is_emailing)),
         Wire(PROVIDER, "Ada", "", "bad" if is_undelivered else tone(effect == "receipt")),
     ]
 
@@ -145,7 +145,7 @@ def response(moment: Moment) -> Step | None:
 
 def screen_box(moment: Moment) -> Box:
     if not response(moment):
-        return Box("screen", "Screen", "monitor", empty="Please wait…" if moment.steps(facts.Noted) else "Pay ₦20,425")
+        return Box("screen", "Screen", "monitor", empty="Please wait…" if moment.steps(facts.Noted) else "Ready to pay")
     status = moment.facts(facts.Noted, topic="response")[-1].value
     tone: Tone = "good" if status == 201 else "bad"
     text = "Success" if status == 201 else "Error"
@@ -153,10 +153,13 @@ def screen_box(moment: Moment) -> Box:
 
 
 def bank_box(moment: Moment) -> Box:
-    count = len(moment.steps(facts.SideEffect, kind="charge"))
+    charges = moment.facts(facts.SideEffect, kind="charge")
+    count = len(charges)
     box = Box("bank", "Card charges", "credit-card", empty="none")
     if count:
-        box = replace(box, value=f"₦{count * TOTAL_NAIRA:,}")
+        box = replace(box, value=f"₦{sum(map(services.amount_naira, charges)):,}")
+    elif moment.state.statuses.get(services.PAYMENTS):
+        box = replace(box, tone="bad", empty="none: provider down")
     return replace(box, tone="bad", value_tone="bad", title=f"Charged {times(count)}") if count > 1 else box
 
 
@@ -179,14 +182,14 @@ def request_spans(moment: Moment) -> list[Span]:
     """Return the three parts of the latest request as far as they have run, followed by Ada's wait."""
     click = moment.latest(facts.Noted, topic="request") or moment.step
     waits = [fact for fact in moment.facts(facts.ClockAdvanced, actor="checkout") if fact.from_ms >= click.at_ms]
-    has_failed = any(step.number > click.number for step in moment.steps(facts.CallFailed))
+    failures = [step for step in moment.steps(facts.CallFailed, actor="checkout") if step.number > click.number]
 
     def span(label: str, activity: str, job: str = "") -> Span:
         calls = [(wait.from_ms - click.at_ms, wait.to_ms - wait.from_ms) for wait in waits if wait.activity == activity]
         if not calls:
             is_queued = job and moment.steps(facts.Enqueued, job=job)
             return Span(label, tone="waiting", note="moved to the queue") if is_queued else Span(label)
-        if activity == services.EMAILING and has_failed:
+        if any(activity == f"calls {getattr(step.fact, 'service', '')}" for step in failures):
             return Span(label, calls, "bad", "failed")
         return Span(label, calls, "good")
 
@@ -220,5 +223,8 @@ def draw_spans(spans: list[Span], total_ms: int, width: float, height: float) ->
                 shapes.append(Path(f"M{left:g} {middle - 7:g}v14m0 -7h{length:g}m0 -7v14", span.tone))
             else:
                 shapes.append(Rect(left, top, length, BAR_HEIGHT, span.tone, solid=True))
-                shapes.append(Text(left - 8, baseline, span.note, span.tone, "end", bold=True))
+                if left - BARS_LEFT > track / 2:
+                    shapes.append(Text(left - 8, baseline, span.note, span.tone, "end", bold=True))
+                else:
+                    shapes.append(Text(left + length + 8, baseline, span.note, span.tone, bold=True))
     return shapes

@@ -2,7 +2,7 @@
 
 from lessons.authoring.moment import Moment
 from lessons.authoring.outcome import Outcome, count_label
-from lessons.chapters.c01_sync_checkout.services import CHARGE_MS
+from lessons.chapters.c01_sync_checkout.services import CHARGING
 from lessons.simulation import facts
 from lessons.simulation.durations import format_duration
 from lessons.simulation.narration import join_names, plural, times
@@ -37,7 +37,8 @@ def expect_a_confirmed_order(moment: Moment) -> Outcome:
         f"Ada's order was confirmed in {waited}, and her receipt followed at {format_duration(receipts[0].at_ms)}."
     )
     if receipts[0].number < confirmations[0].number:
-        charge_took = format_duration(CHARGE_MS)
+        calls = moment.facts(facts.ClockAdvanced, activity=CHARGING)
+        charge_took = format_duration(sum(call.to_ms - call.from_ms for call in calls))
         summary = f"The order went through, but Ada waited {waited} for a charge that took {charge_took}."
     return Outcome("good", f"Confirmed in {waited}", summary, evidence)
 

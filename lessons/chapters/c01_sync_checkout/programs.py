@@ -1,69 +1,69 @@
 """The programs that the chapter on the synchronous checkout runs and shows."""
 
-from lessons.simulation.program_helpers import print, process
+from lessons.simulation.program_helpers import print, process, run
 
-TOTAL_NAIRA = 20_425
-ORDER = {"order_id": 1001, "email": "ada@example.com", "total_naira": TOTAL_NAIRA}
+ORDER = {"order_id": 1001, "email": "ada@example.com", "total_naira": 20_425}
 
 
-def inline_checkout(browser, card, invoices, mailer):
-    browser.click_pay()
+def checkout(order, card, invoices, mailer):
+    card.charge(order)
+    invoices.render(order)
+    mailer.send_receipt(order)
+    return 201, "order placed"
 
+
+def queued_checkout(order, card, queue):
+    card.charge(order)
+    queue.enqueue("render-invoice", order, "invoice")
+    queue.enqueue("send-receipt", order, "receipt")
+    return 201, "order placed"
+
+
+def work(queue, handlers):
+    while job := queue.claim():
+        try:
+            handlers[job.type](job.payload)
+        except Exception as error:
+            queue.fail(job.token, str(error))
+        else:
+            queue.ack(job.token)
+
+
+def pay(browser, view, card, *args):
+    """Send one request. Like a web framework, this turns an exception into a 500."""
+    browser.click_pay(ORDER)
+    earlier = len(card.charges)
     with process("checkout"):
         try:
-            card.charge(ORDER)
-            print("order 1001: card charged ₦20,425")
-            invoices.render(ORDER)
-            mailer.send_receipt(ORDER)
-            browser.show(201, "order placed")
+            status, body = view(ORDER, card, *args)
         except ConnectionError as error:
-            browser.show(500, str(error))
+            status, body = 500, str(error)
+        browser.show(status, body)
 
+    for order_id, naira in card.charges[earlier:]:
+        print(f"order {order_id}: card charged ₦{naira:,}")
     print("customer sees:", browser.status, browser.body)
     print("customer waited 100 ms or more:", browser.waited_ms >= 100)
+
+
+def pay_once(browser, card, invoices, mailer):
+    pay(browser, checkout, card, invoices, mailer)
 
 
 def pay_again(browser, card, invoices, mailer):
-    for _ in range(2):
-        browser.click_pay()
-
-        with process("checkout"):
-            try:
-                card.charge(ORDER)
-                print("order 1001: card charged ₦20,425")
-                invoices.render(ORDER)
-                mailer.send_receipt(ORDER)
-                browser.show(201, "order placed")
-            except ConnectionError as error:
-                browser.show(500, str(error))
-
-        print("customer sees:", browser.status, browser.body)
-        if browser.status == 201:
-            break
+    pay(browser, checkout, card, invoices, mailer)
+    if browser.status == 500:
+        pay(browser, checkout, card, invoices, mailer)
 
 
-def queued_checkout(browser, card, invoices, mailer, queue, clock):
-    browser.click_pay()
-
-    with process("checkout"):
-        card.charge(ORDER)
-        print("order 1001: card charged ₦20,425")
-        queue.enqueue("render-invoice", ORDER, id="invoice")
-        queue.enqueue("send-receipt", ORDER, id="receipt")
-        browser.show(201, "order placed")
-
-    print("customer sees:", browser.status, browser.body)
-    print("customer waited 100 ms or more:", browser.waited_ms >= 100)
+def pay_with_a_queue(browser, card, invoices, mailer, queue, clock):
+    pay(browser, queued_checkout, card, queue)
+    if browser.status == 500:
+        pay(browser, queued_checkout, card, queue)
 
     handlers = {"render-invoice": invoices.render, "send-receipt": mailer.send_receipt}
-    with process("the worker"):
-        while queue.pending:
-            job = queue.claim()
-            try:
-                handlers[job.type](job.payload)
-                queue.ack(job.token)
-            except ConnectionError as error:
-                queue.fail(job.token, str(error))
-                clock.advance(5_000)  # wait until the retry is due
-
+    run("the worker", work, queue, handlers)
+    if queue.pending:
+        clock.advance(5_000)  # until the retry is due
+        run("the worker", work, queue, handlers)
     print("receipts sent:", mailer.sent)

@@ -21,7 +21,7 @@ def find_wait(run: Run) -> str:
 QUESTIONS = [
     Question(
         name="after-the-email-fails",
-        prompt="The call to the mail provider raises an exception. What does Ada end up with?",
+        prompt="Checkout's last call, to the mail provider, raises an exception. What does Ada end up with?",
         scenario="inline",
         ask_at="email-fails",
         reveal_at="response",
@@ -33,22 +33,25 @@ QUESTIONS = [
                 "The email is part of the request, so its exception fails the whole request.",
             ),
             Answer(
-                (500, 0),
-                "An error, and her money back",
-                "An exception doesn't undo earlier calls. Nothing here refunds the card.",
-            ),
-            Answer(
                 (500, 1),
                 "An error, and a charge on her card",
                 "The request fails, but the charge has already happened.",
+            ),
+            Answer(
+                (500, 0),
+                "An error, and her money back",
+                "An exception doesn't undo earlier calls. Nothing here refunds the card.",
             ),
         ],
     ),
     Question(
         name="outage-with-a-queue",
-        prompt="The email is now a job in a queue, and the mail provider is still down. How long does Ada wait?",
+        prompt=(
+            "Checkout charges the card (10 ms), and puts the PDF (60 ms) and the email (30 ms) in a queue. "
+            "The mail provider is down. How long does Ada wait for a response?"
+        ),
         scenario="queued",
-        ask_at="enqueued",
+        ask_at="click",
         reveal_at="receipt",
         answer=find_wait,
         choices=[

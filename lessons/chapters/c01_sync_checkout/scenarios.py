@@ -20,21 +20,24 @@ RETRY_MS = 5_000
 
 @dataclass(frozen=True)
 class Settings:
-    provider: str = params.choice(
-        "down", {"up": "Up", "down": "Down"}, label="Mail provider", help="An outage lasts 5 s."
+    outage: str = params.choice(
+        "mail",
+        {"none": "None", "payments": "Payment provider", "mail": "Mail provider"},
+        label="Outage",
+        help="An outage lasts 5 s.",
     )
     pdf_ms: int = params.duration("60ms", low="10ms", high="2s", label="PDF takes", help="Time to render the invoice.")
 
 
 def set_up(settings: Settings, recorder: Recorder) -> tuple[Browser, CardProcessor, TimedRenderer, TimedMailer]:
-    mailer = TimedMailer(recorder)
-    if settings.provider == "down":
-        mailer.down_until(OUTAGE_MS)
-    return Browser(recorder), CardProcessor(recorder), TimedRenderer(recorder, settings.pdf_ms), mailer
+    card, mailer = CardProcessor(recorder), TimedMailer(recorder)
+    if provider := {"payments": card, "mail": mailer}.get(settings.outage):
+        provider.down_until(OUTAGE_MS)
+    return Browser(recorder), card, TimedRenderer(recorder, settings.pdf_ms), mailer
 
 
 def run_inline(settings: Settings, recorder: Recorder) -> None:
-    recorder.play(programs.inline_checkout, *set_up(settings, recorder))
+    recorder.play(programs.pay_once, *set_up(settings, recorder))
 
 
 def run_pay_again(settings: Settings, recorder: Recorder) -> None:
@@ -43,14 +46,14 @@ def run_pay_again(settings: Settings, recorder: Recorder) -> None:
 
 def run_queued(settings: Settings, recorder: Recorder) -> None:
     queue = make_queue(recorder, backoff=lambda attempt: RETRY_MS)
-    recorder.play(programs.queued_checkout, *set_up(settings, recorder), queue, recorder.clock)
+    recorder.play(programs.pay_with_a_queue, *set_up(settings, recorder), queue, recorder.clock)
 
 
 def caption(moment: Moment) -> str | None:
     """Describe the queue's steps without the terms that the next chapter introduces."""
     match fact := moment.fact:
         case facts.CallFailed():
-            return "The email fails, because the mail provider is down."
+            return f"{capitalize(fact.actor)} can't {fact.action}: {fact.service} is down."
         case facts.Enqueued():
             return f"Checkout adds the {fact.job.id} job to the queue."
         case facts.Claimed():
@@ -63,8 +66,10 @@ def caption(moment: Moment) -> str | None:
         case facts.ClockAdvanced(activity=str(activity)):
             wait = format_duration(fact.to_ms - fact.from_ms)
             return f"{capitalize(fact.actor)} waits {wait} for {activity.removeprefix('calls ')}."
-        case facts.ClockAdvanced():
-            return "The receipt job is ready for its retry." if fact.due else "The receipt job waits in the queue."
+        case facts.ClockAdvanced(due=(job, *_)):
+            return f"The {job.id} job is ready for its retry."
+        case facts.PolledEmpty():
+            return "The worker asks for another job, but none is ready."
     return None
 
 
@@ -72,14 +77,13 @@ KEY_STEPS = {
     "click": first(facts.Noted, topic="request"),
     "charge": first(facts.SideEffect, kind="charge"),
     "invoice": first(facts.SideEffect, kind="invoice"),
-    "email-fails": first(facts.CallFailed),
+    "email-fails": first(facts.CallFailed, service=diagram.PROVIDER),
     "response": first(facts.Noted, topic="response"),
     "second-charge": nth(2, facts.SideEffect, kind="charge"),
     "enqueued": nth(-1, facts.Enqueued),
     "retry": first(facts.RetryScheduled),
     "receipt": first(facts.SideEffect, kind="receipt"),
 }
-CONTROLS = [Control("provider"), Control("pdf", ["60ms", "2s"])]
 
 SCENARIOS = [
     Scenario(
@@ -91,31 +95,31 @@ SCENARIOS = [
         diagram=diagram.draw_inline,
         outcome=expect_a_confirmed_order,
         key_steps=KEY_STEPS,
-        controls=CONTROLS,
+        controls=[Control("pdf", ["60ms", "2s"])],
         caption=caption,
     ),
     Scenario(
         name="pay-again",
         title="Ada tries again",
-        intro="The checkout is the same. If it fails, Ada will click Pay once more.",
+        intro="Ada is about to pay. After an error, she'll try once more.",
         Params=Settings,
         run=run_pay_again,
         diagram=diagram.draw_inline,
         outcome=expect_a_confirmed_order,
         key_steps=KEY_STEPS,
-        controls=CONTROLS,
+        controls=[Control("outage")],
         caption=caption,
     ),
     Scenario(
         name="queued",
         title="With a queue",
-        intro="This checkout charges the card and leaves the PDF and the email to a worker.",
+        intro="Ada is about to pay. The shop now has a queue and a worker.",
         Params=Settings,
         run=run_queued,
         diagram=diagram.draw_queued,
         outcome=expect_a_confirmed_order,
         key_steps=KEY_STEPS,
-        controls=CONTROLS,
+        controls=[Control("outage")],
         caption=caption,
     ),
 ]

@@ -1,15 +1,19 @@
 """Ada's browser, and the three services that a checkout calls. Each call takes time on the run's clock."""
 
+import re
 from collections.abc import Mapping
 from typing import Any
 
+from lessons.simulation import facts
 from lessons.simulation.durations import format_duration
 from lessons.simulation.program_helpers import process
 from lessons.simulation.recorder import Recorder
-from lessons.simulation.services import InvoiceRenderer, Mailer
+from lessons.simulation.services import InvoiceRenderer, Mailer, Service
 
 CHARGE_MS = 10
 EMAIL_MS = 30
+
+PAYMENTS = "the payment provider"
 
 CHARGING = "calls the payment provider"
 RENDERING = "calls the PDF renderer"
@@ -26,10 +30,11 @@ class Browser:
         self.waited_ms = 0
         self._clicked_at_ms = 0
 
-    def click_pay(self) -> None:
+    def click_pay(self, order: Mapping[str, Any]) -> None:
         self._clicked_at_ms = self.recorder.now()
         with process("Ada"):
-            self.recorder.note("request", "clicks Pay again" if self.status else "clicks Pay for order 1001")
+            which = "again" if self.status else f"for order {order['order_id']}"
+            self.recorder.note("request", f"clicks Pay {which}")
 
     def show(self, status: int, body: str) -> None:
         self.status, self.body = status, body
@@ -39,15 +44,25 @@ class Browser:
         self.recorder.note("response", description, status)
 
 
-class CardProcessor:
+class CardProcessor(Service):
+    """The payment provider. `charges` lists the order ID and the amount in naira of every charge."""
+
     def __init__(self, recorder: Recorder) -> None:
-        self.recorder = recorder
+        super().__init__(recorder, PAYMENTS)
+        self.charges: list[tuple[object, int]] = []
 
     def charge(self, order: Mapping[str, Any]) -> None:
         """Charge Ada's card. `order` has an "order_id" and a "total_naira"."""
         self.recorder.clock.advance(CHARGE_MS, CHARGING)
+        self.check_up("charge Ada's card")
         description = f"charges ₦{order['total_naira']:,} to Ada's card"
         self.recorder.side_effect("charge", "Ada's bank", order["order_id"], description)
+        self.charges.append((order["order_id"], order["total_naira"]))
+
+
+def amount_naira(charge: facts.SideEffect) -> int:
+    """Return the amount that `CardProcessor.charge` recorded."""
+    return int(re.sub(r"\D", "", charge.description.partition(".")[0]))
 
 
 class TimedRenderer(InvoiceRenderer):

@@ -1,126 +1,123 @@
-"""One box for each state that a job can be in, above the workers that move jobs between them."""
+"""The queue as a cycle of three states, above the workers that move jobs between them."""
 
 from collections import Counter
 from dataclasses import replace
 from functools import cache
 
 from lessons.authoring import components
-from lessons.authoring.diagram import Box, Card, Diagram, Layout, Tone, Wire, Zone
+from lessons.authoring.diagram import Area, Box, Card, Diagram, Layout, Point, Wire, Zone
 from lessons.authoring.moment import Moment
 from lessons.chapters.c02_job_queue import interactive
-from lessons.chapters.c02_job_queue.outcomes import receipts_by_job
+from lessons.chapters.c02_job_queue.outcomes import lost_jobs, orders_by_job
 from lessons.simulation import facts
 from lessons.simulation.durations import format_duration
-from lessons.simulation.narration import plural, times
+from lessons.simulation.narration import times
 from lessons.simulation.state import JobState
 
 WORKERS = ("worker A", "worker B")
-QUEUE = components.QUEUE_KNOWS.id
+QUEUE = Zone("queue", "Queue", "waiting")
 BUTTON_ROW = 34
 STATES = {
     "waiting": ("Ready", "layers"),
     "leased": ("Leased", "eye-off"),
-    "done": ("Done", "check"),
     "delayed": ("Delayed", "hourglass"),
     "dead": ("Dead", "archive-x"),
 }
-"""The title and icon of each lane."""
-WIDE_ROUTES = {
-    "checkout>jobs": [(62, 198), (62, 156)],
-    "worker A": [(200, 198), (200, 156)],
-    "worker B": [(640, 198), (640, 184), (326, 184), (326, 156)],
-    "leased>delayed": [(336, 34), (336, 21), (562, 21), (562, 34)],
-    "leased>dead": [(562, 21), (712, 21), (712, 34)],
-}
+"""The title and icon of each lane. The last one is only drawn while it has a job."""
 
 
 @cache
-def layouts(has_buttons: bool, is_hardened: bool = False) -> tuple[Layout, Layout]:
-    """Return the wide and the tall layout, with room for as many buttons as the queue can have."""
-    extra = BUTTON_ROW if is_hardened else 0
-    worker = max(158, 146 + extra) if has_buttons else 96
-    checkout = 76 if has_buttons else 42
-    wide = {
-        QUEUE: (0, 0, 800, 162),
-        "waiting": (8, 34, 110, 122),
-        "leased": (170, 34, 182, 122),
-        "done": (390, 34, 102, 122),
-        "delayed": (499, 34, 128, 122),
-        "dead": (634, 34, 158, 122),
-        "checkout": (0, 198, 140, checkout),
-        "clock": (0, 280, 140, 76),
-        "worker A": (150, 198, 232, worker),
-        "Ada": (404, 198, 142, worker),
-        "worker B": (568, 198, 232, worker),
+def wide_layout(button_rows: int, has_dead: bool) -> Layout:
+    """Lay out the states in a row. `button_rows` is how many rows of buttons a worker needs."""
+    top, worker = 200, 78 + button_rows * BUTTON_ROW if button_rows else 96
+    lanes: dict[str, tuple[float, float]] = {"waiting": (8, 200), "leased": (290, 220), "delayed": (592, 200)}
+    if has_dead:
+        lanes = {"waiting": (8, 140), "leased": (208, 200), "delayed": (460, 150), "dead": (622, 170)}
+    areas: dict[str, Area] = {
+        QUEUE.id: (0, 0, 800, 168),
+        **{lane: (x, 32, width, 120) for lane, (x, width) in lanes.items()},
+        "checkout": (0, top, 146, 74 if button_rows else 42),
+        "clock": (0, top + 78, 146, 74),
+        "worker A": (160, top, 206, worker),
+        "Ada": (396, top, 168, worker),
+        "worker B": (594, top, 206, worker),
     }
+    delayed_x = lanes["delayed"][0] + 75
+    routes: dict[str, list[Point]] = {
+        "checkout>jobs": [(50, top), (50, 152)],
+        "worker A": [(250, top), (250, 168)],
+        "worker B": [(660, top), (660, 168)],
+        "delayed>waiting": [(delayed_x, 32), (delayed_x, 21), (108, 21), (108, 32)],
+        "leased>dead": [(380, 152), (380, 163), (720, 163), (720, 152)],
+    }
+    return Layout(800, top + max(worker, 152 if button_rows else 0), areas, routes)
 
-    top = checkout + 26
-    lower = 108 + extra if has_buttons else 80
-    workers_top = top + 236 + lower
-    tall_worker = worker + BUTTON_ROW if has_buttons else 80
-    inbox_top = workers_top + tall_worker + 22
-    tall = {
+
+@cache
+def tall_layout(button_rows: int, has_dead: bool) -> Layout:
+    """Lay out the states in a loop, for a phone."""
+    checkout, worker = 74 if button_rows else 42, 78 + button_rows * BUTTON_ROW
+    top = checkout + 24
+    bottom = top + 222 + (38 if has_dead else 0)
+    areas: dict[str, Area] = {
         "checkout": (0, 0, 176, checkout),
         "clock": (184, 0, 176, checkout),
-        QUEUE: (0, top, 360, 200 + lower),
-        "waiting": (8, top + 28, 106, 122),
-        "leased": (166, top + 28, 186, 122),
-        "delayed": (8, top + 188, 130, lower),
-        "done": (144, top + 188, 98, lower),
-        "dead": (248, top + 188, 104, lower),
-        "worker A": (0, workers_top, 176, tall_worker),
-        "worker B": (184, workers_top, 176, tall_worker),
-        "Ada": (0, inbox_top, 360, 94),
+        QUEUE.id: (0, top, 360, bottom - top),
+        "waiting": (6, top + 26, 140, 88),
+        "delayed": (6, top + 138, 140, 78),
+        "leased": (198, top + 26, 156, 100 if has_dead else 190),
+        **({"dead": (198, top + 142, 156, 112)} if has_dead else {}),
+        "worker A": (0, bottom + 26, 176, worker),
+        "worker B": (184, bottom + 26, 176, worker),
+        "Ada": (0, bottom + worker + 44, 360, 90),
     }
-    tall_routes = {
-        "leased>delayed": [(178, top + 150), (178, top + 170), (104, top + 170), (104, top + 188)],
-        "worker A": [(56, workers_top), (56, workers_top - 36)],
-        "worker B": [(240, workers_top), (240, workers_top - 36)],
+    routes: dict[str, list[Point]] = {
+        "checkout>jobs": [(96, checkout), (96, top + 26)],
+        "worker A": [(56, bottom + 26), (56, bottom)],
+        "worker B": [(240, bottom + 26), (240, bottom)],
     }
-    return Layout(800, 198 + worker, wide, WIDE_ROUTES), Layout(360, inbox_top + 94, tall, tall_routes)
+    if has_dead:
+        routes["leased>delayed"] = [(198, top + 116), (162, top + 116), (162, top + 177), (146, top + 177)]
+    return Layout(360, bottom + worker + 134, areas, routes)
 
 
-def draw(moment: Moment) -> Diagram:
-    """Draw a scripted run."""
+def draw(moment: Moment, button_rows: int = 0) -> Diagram:
+    """Draw the queue, the workers and Ada's inbox, with room for the workers' buttons."""
+    fact, has_dead = moment.fact, bool(moment.state.by_name["jobs"].dead)
     boxes = [
         components.process_box(moment, "checkout"),
-        *(state_box(moment, lane) for lane in STATES),
+        *(state_box(moment, lane) for lane in STATES if has_dead or lane != "dead"),
         *(components.worker_box(moment, worker) for worker in WORKERS),
         inbox(moment),
     ]
     wires = [
-        replace(components.enqueue_wire(moment, "checkout", label="enqueue"), target=QUEUE),
-        transition(moment, "waiting", "leased", "claim", facts.Claimed),
-        transition(moment, "leased", "waiting", "expire", facts.LeaseExpired),
-        transition(moment, "leased", "done", "ack", facts.Acked),
-        transition(moment, "leased", "delayed", "fail", facts.RetryScheduled),
-        transition(moment, "leased", "dead", "give up", facts.DeadLettered),
+        enqueue_wire(moment),
+        transition("waiting", "leased", "claim", isinstance(fact, facts.Claimed)),
+        transition("leased", "waiting", "expire", isinstance(fact, facts.LeaseExpired)),
+        transition("leased", "delayed", "fail", isinstance(fact, facts.RetryScheduled)),
+        transition("delayed", "waiting", "retry", isinstance(fact, facts.ClockAdvanced) and bool(fact.due)),
     ]
+    if has_dead:
+        wires.append(transition("leased", "dead", "", isinstance(fact, facts.DeadLettered)))
     for worker in WORKERS:
         wires += [call_wire(moment, worker), components.effect_wire(moment, worker, "Ada")]
-    queue = moment.state.by_name["jobs"]
-    discarded = f", {queue.discarded} discarded" if queue.discarded else ""
-    zone = Zone(QUEUE, f"Queue · {plural(queue.enqueued, 'job')} enqueued{discarded}", "waiting")
-    return Diagram(*layouts(has_buttons=False), boxes, wires, [zone])
+    return Diagram(wide_layout(button_rows, has_dead), tall_layout(button_rows, has_dead), boxes, wires, [QUEUE])
 
 
 def draw_with_buttons(moment: Moment) -> Diagram:
     """Draw the same diagram with a clock, and with buttons on the boxes."""
-    diagram, actions = draw(moment), interactive.box_actions(moment)
+    diagram = draw(moment, button_rows=3 if moment.params.queue == "hardened" else 2)
+    actions = interactive.box_actions(moment)
     clock = Box("clock", "Clock", "clock", empty="no timers" if actions and not actions["clock"] else "")
-    boxes = [replace(box, actions=actions.get(box.id, ())) for box in (*diagram.boxes, clock)]
-    wide, tall = layouts(has_buttons=True, is_hardened=moment.params.queue == "hardened")
-    return replace(diagram, wide=wide, tall=tall, boxes=boxes)
+    return replace(diagram, boxes=[replace(box, actions=actions.get(box.id, ())) for box in (*diagram.boxes, clock)])
 
 
 def state_box(moment: Moment, lane: str) -> Box:
     """Draw the jobs that are in one state, with their count."""
     title, icon = STATES[lane]
     jobs = [job for job in moment.state.by_name["jobs"].jobs if job.lane == lane]
-    cards = [job_card(moment, job) for job in (reversed(jobs) if lane == "done" else jobs)]
-    if lane == "dead":
-        cards = cards[:1]  # the one that the buttons act on
-    return Box(lane, title, icon, badge=str(len(jobs)), cards=cards, empty="none")
+    shown = jobs[:1] if lane in ("delayed", "dead") else jobs  # On a phone, these boxes have room for one card.
+    return Box(lane, title, icon, badge=str(len(jobs)), cards=[job_card(moment, job) for job in shown], empty="none")
 
 
 def job_card(moment: Moment, job: JobState) -> Card:
@@ -132,31 +129,39 @@ def job_card(moment: Moment, job: JobState) -> Card:
         return replace(card, note=f"{str(job.holder).removeprefix('worker ')}: {card.note}")
     if job.lane == "delayed":
         return replace(card, note=format_duration(job.run_at_ms - moment.now_ms))
-    if job.lane == "done":
-        is_sent = bool(receipts_by_job(moment)[job.id])
-        return replace(card, note="" if is_sent else "not sent", tone="good" if is_sent else "bad")
     return replace(card, note="")
 
 
 def inbox(moment: Moment) -> Box:
-    """Draw one card for each order's receipts, newest first."""
+    """Draw one card for each lost receipt, and one for each order's receipts, newest first."""
+    orders = orders_by_job(moment)
     counts = Counter(effect.key for _, effect in reversed(moment.state.effects))
     just_sent = moment.fact.key if isinstance(moment.fact, facts.SideEffect) else None
-    cards = [
+    cards = [Card(f"receipt {orders[ack.job]}", "never sent", "bad") for ack in lost_jobs(moment)]
+    cards += [
         Card(f"receipt {order}", f"sent {times(count)}", "bad" if count > 1 else "good", fresh=order == just_sent)
         for order, count in counts.items()
     ]
     return replace(components.effects_box(moment, "Ada", "Ada's inbox"), cards=cards)
 
 
+def enqueue_wire(moment: Moment) -> Wire:
+    """Draw the arrow from checkout, and say when its call timed out or added nothing."""
+    wire = replace(components.enqueue_wire(moment, "checkout", label="enqueue"), target="waiting")
+    if isinstance(moment.fact, facts.DuplicateIgnored):
+        return replace(wire, label="duplicate ignored")
+    if moment.step is moment.latest(facts.Noted, topic="timeout"):
+        return replace(wire, label="timed out", tone="bad")
+    return wire
+
+
 def call_wire(moment: Moment, worker: str) -> Wire:
     """Draw one arrow from a worker to the queue, labeled only while the worker makes a call or owes an ack."""
     calls = [wire for wire in components.worker_wires(moment, worker) if wire.tone != "plain"]
     if not calls:
-        return Wire(worker, QUEUE, id=worker)
-    return Wire(worker, QUEUE, f"{calls[0].label} {calls[0].reply}".strip(), calls[0].tone, id=worker)
+        return Wire(worker, QUEUE.id, id=worker)
+    return Wire(worker, QUEUE.id, f"{calls[0].label} {calls[0].reply}".strip(), calls[0].tone, id=worker)
 
 
-def transition(moment: Moment, source: str, target: str, label: str, cause: type[facts.Fact]) -> Wire:
-    tone: Tone = "active" if isinstance(moment.fact, cause) else "plain"
-    return Wire(source, target, label, tone, id=f"{source}>{target}")
+def transition(source: str, target: str, label: str, is_active: bool) -> Wire:
+    return Wire(source, target, label, "active" if is_active else "plain", id=f"{source}>{target}")

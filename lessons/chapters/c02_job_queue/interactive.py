@@ -13,17 +13,17 @@ from lessons.authoring.diagram import Action
 from lessons.authoring.moment import Moment
 from lessons.authoring.queue_factory import make_queue, queue_setting
 from lessons.chapters.c02_job_queue import programs
-from lessons.chapters.c02_job_queue.goals import GOALS
-from lessons.chapters.c02_job_queue.outcomes import FIRST_ORDER_ID
 from lessons.reference.backoff import exponential_backoff
 from lessons.simulation import facts, narration
 from lessons.simulation.durations import duration_to_text, format_duration, parse_duration
+from lessons.simulation.program_helpers import process
 from lessons.simulation.recorder import Recorder
 from lessons.simulation.services import Mailer
 from lessons.simulation.state import State
 
 MAX_OPERATIONS = 80
 MAX_JOBS = 9
+FIRST_ORDER_ID = 1001
 SHORT_WAIT_MS = 10_000
 NO_OPERATIONS = "none"
 
@@ -33,7 +33,6 @@ WORKER_BUTTONS = {
     "ack": "Ack",
     "fail": "Fail",
     "crash": "Crash",
-    "reject": "Fail permanently",
     "renew": "Renew",
     "release": "Release",
     "restart": "Restart",
@@ -47,7 +46,6 @@ class Session:
     queue: str = queue_setting("The hardened queue adds renew, release and discard.")
     lease_ms: int = params.duration("30s", low="1s", high="1m", label="Lease", help="How long a claim hides a job.")
     max_attempts: int = params.integer(3, low=1, high=9, label="Max attempts", help="Includes the first attempt.")
-    goal: str = params.choice(GOALS[0].id, {goal.id: goal.title for goal in GOALS}, label="Start from goal")
     ops: str = params.text(
         NO_OPERATIONS, max_length=1_500, label="Actions so far", help=f"Separated by spaces: {SYNTAX}."
     )
@@ -96,6 +94,9 @@ def _presses(session: Session, recorder: Recorder) -> Iterator[tuple[str, str, i
             # This happens after switching queues, or editing the URL.
             description = f"can't {verb} here, so nothing happens"
             recorder.record(facts.Noted(actor=actor, topic="skipped", description=description))
+        elif verb == "crash":  # A fault comes from outside, so the program never sees this button.
+            with process(actor):
+                recorder.crash()
         else:
             yield actor, verb, FIRST_ORDER_ID + recorder.state.by_name["jobs"].enqueued if verb == "enqueue" else None
 
@@ -110,7 +111,7 @@ def _possible_verbs(session: Session, state: State, actor: str) -> list[str]:
         return ["restart"]
     if not any(holder == actor for holder, _ in state.held):
         return ["claim"]
-    return ["send", "ack", "fail", "crash", "reject", *(["renew", "release"] if is_hardened else [])]
+    return ["send", "ack", "fail", "crash", *(["renew", "release"] if is_hardened else [])]
 
 
 def box_actions(moment: Moment) -> dict[str, list[Action]]:
@@ -149,12 +150,18 @@ def session_actions(moment: Moment) -> list[Action]:
     operations = moment.params.operations
     if not _is_latest(moment):
         return [Action("Go to the last step to continue", {}, primary=True)]
-    if not operations:
-        return []
-    return [
-        Action("Undo", {"ops": " ".join(operations[:-1]) or NO_OPERATIONS}),
-        Action("Reset", {"ops": NO_OPERATIONS}),
-    ]
+    actions = []
+    if operations:
+        actions += [
+            Action("Undo", {"ops": " ".join(operations[:-1]) or NO_OPERATIONS}),
+            Action("Reset", {"ops": NO_OPERATIONS}),
+        ]
+    # The hardened queue is only offered once the learner has run into a problem that it solves.
+    if moment.params.queue == "hardened":
+        actions.append(Action("Use the basic queue", {"queue": "basic"}))
+    elif any(ack.holder for ack in moment.facts(facts.Acked)):
+        actions.append(Action("Use the hardened queue", {"queue": "hardened"}))
+    return actions
 
 
 def caption(moment: Moment) -> str | None:

@@ -1,54 +1,60 @@
-"""The outcome of every run in this chapter: each job should send exactly one receipt."""
+"""The outcome of every run in this chapter: each order should get one receipt, and each job an ack."""
+
+from dataclasses import replace
 
 from lessons.authoring.moment import Moment
-from lessons.authoring.outcome import Outcome, Status, count_label
+from lessons.authoring.outcome import Outcome, count_label, expect_one_receipt
+from lessons.chapters.c02_job_queue.interactive import Session
 from lessons.simulation import facts
-from lessons.simulation.narration import join_names, plural, times
+from lessons.simulation.narration import join_names, plural
 from lessons.simulation.recording import Step
 
-FIRST_ORDER_ID = 1001
+
+def orders_by_job(moment: Moment) -> dict[str | None, str]:
+    """Return the order ID in each job's payload, as text."""
+    return {fact.job.id: str(fact.payload.get("order_id")) for fact in moment.facts(facts.Enqueued)}
 
 
-def receipts_by_job(moment: Moment) -> dict[str | None, list[Step]]:
-    """Return the steps in which each job's receipt was sent. Orders are numbered as they're enqueued."""
-    return {
-        step.job: moment.steps(facts.SideEffect, key=str(order_id))
-        for order_id, step in enumerate(moment.steps(facts.Enqueued), start=FIRST_ORDER_ID)
-    }
+def lost_jobs(moment: Moment) -> list[Step]:
+    """Return the acks that deleted a job whose receipt hasn't been sent, and that no worker is still running."""
+    orders, crashed = orders_by_job(moment), moment.state.crashed
+    running = {job.id for worker, job in moment.state.held if worker not in crashed}
+    # A program can still send the email after its ack, but the buttons can't.
+    is_final = moment.finished or isinstance(moment.params, Session)
+    return [
+        ack
+        for ack in moment.steps(facts.Acked)
+        if (is_final or ack.actor in crashed)
+        and ack.job not in running
+        and not moment.steps(facts.SideEffect, key=orders[ack.job])
+    ]
 
 
-def expect_one_receipt_per_job(moment: Moment) -> Outcome:
-    """Report the worst thing that has happened to any job so far."""
-    queue, receipts = moment.state.by_name["jobs"], receipts_by_job(moment)
-    if not receipts and moment.finished:
+def expect_one_receipt_per_order(moment: Moment) -> Outcome:
+    """Report the worst thing that has happened so far. A run that is driven by hand never finishes."""
+    queue, orders = moment.state.by_name["jobs"], orders_by_job(moment)
+    if not orders and moment.finished:
         return Outcome("bad", "No jobs", "The program ended without enqueuing a job.")
-    if not receipts:
+    if not orders:
         return Outcome("pending", "No jobs yet", "Nothing has been enqueued yet.")
 
-    def outcome(status: Status, summary: str, *evidence: Step) -> Outcome:
-        label = count_label(status, "receipt", len(moment.state.effects), len(receipts))
-        return Outcome(status, label, summary, evidence)
-
-    for job, sent in receipts.items():
-        if len(sent) > 1:
-            summary = f"Ada got the receipt for {job} {times(len(sent))}."
-            return Outcome("bad", "Duplicate receipt", summary, tuple(sent))
-    for ack in moment.steps(facts.Acked):
-        is_in_progress = any(job.id == ack.job and who not in moment.state.crashed for who, job in moment.state.held)
-        if not receipts[ack.job] and not is_in_progress:
-            summary = f"The queue deleted {ack.job} before its receipt was sent, so the job is lost."
-            return outcome("bad", summary, ack, *moment.steps(facts.Crashed)[-1:])
+    receipts = expect_one_receipt(moment)
+    unsent = [job for job, order in orders.items() if not moment.steps(facts.SideEffect, key=order)]
+    if moment.steps(facts.SideEffect, count=2):
+        return replace(receipts, status="bad", label="Duplicate receipt")
+    if lost := lost_jobs(moment):
+        summary = f"The queue deleted {lost[0].job} before its receipt was sent, so the job is lost."
+        return Outcome("bad", f"{plural(len(lost), 'job')} lost", summary, (*lost, *moment.steps(facts.Crashed)[-1:]))
     for step in reversed(moment.steps(facts.DeadLettered)):
-        if not receipts[step.job] and step.job not in queue.by_id:
-            return outcome("bad", f"Ada has no receipt, because {step.job} went to the dead-letter queue.", step)
+        if step.job in unsent and step.job not in queue.by_id:
+            summary = f"The receipt wasn't sent, because {step.job} went to the dead-letter queue."
+            return Outcome("bad", "Dead-lettered", summary, (step,))
     if queue.by_id and moment.finished:
         summary = f"The program ended before a worker acked {join_names(list(queue.by_id))}."
-        return Outcome(
-            "bad", f"{plural(len(queue.by_id), 'job')} not acked", summary, tuple(moment.steps(facts.Claimed))
-        )
-    if queue.by_id or not all(receipts.values()):
-        return outcome("pending", "Some jobs haven't finished yet.")
-    summary = "Ada got one receipt, and the job stayed in the queue until a worker acked it."
-    if len(receipts) > 1 or not queue.done:
-        summary = "Ada got exactly one receipt for each order."
-    return outcome("good", summary, *moment.steps(facts.SideEffect), *moment.steps(facts.Acked))
+        claims = tuple(moment.steps(facts.Claimed))
+        return Outcome("bad", f"{plural(len(queue.by_id), 'job')} not acked", summary, claims)
+    if queue.by_id or unsent:
+        return receipts if moment.finished else replace(receipts, summary="Some jobs haven't finished yet.")
+    sent = moment.steps(facts.SideEffect)
+    label = count_label("good", "receipt", len(sent), len(set(orders.values())))
+    return Outcome("good", label, receipts.summary, (*sent, *moment.steps(facts.Acked)))

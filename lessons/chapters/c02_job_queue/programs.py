@@ -1,83 +1,69 @@
 """The programs that the chapter on the job queue runs and shows."""
 
-from lessons.simulation.program_helpers import crash, print, process
+from lessons.simulation.program_helpers import print, process, run
 
 ORDER = {"order_id": 1001, "email": "ada@example.com"}
 
 
-def succeed(queue, clock, mailer):
-    with process("checkout"):
-        queue.enqueue("send-receipt", ORDER)
-
-    with process("worker A"):
-        job = queue.claim()
-        print("jobs in the queue after the claim:", queue.pending)
-
-    with process("worker B"):
-        clock.advance(10_000)
-        print("can worker B claim it too?", queue.claim() is not None)
-
-    with process("worker A"):
-        mailer.send_receipt(job.payload)
-        queue.ack(job.token)
-        print("jobs in the queue after the ack:", queue.pending)
+def work(queue, mailer):
+    while job := queue.claim():
+        try:
+            mailer.send_receipt(job.payload)
+        except Exception as error:
+            queue.fail(job.token, str(error))
+        else:
+            queue.ack(job.token)
 
 
-def fail_once(queue, clock, mailer):
-    with process("checkout"):
-        queue.enqueue("send-receipt", ORDER)
-
-    with process("worker A"):
-        job = queue.claim()
-        print("attempt 1:", queue.fail(job.token, "mail provider: 503"))
-
-    with process("worker B"):
-        clock.advance(1_000)  # the retry delay
-        job = queue.claim()
-        mailer.send_receipt(job.payload)
-        print("attempt 2:", queue.ack(job.token))
-
-
-def fail_permanently(queue, clock, mailer):
-    with process("checkout"):
-        queue.enqueue("send-receipt", ORDER)
-
-    with process("worker A"):
-        job = queue.claim()
-        print("attempt 1:", queue.fail(job.token, "no such address", permanent=True))
-
-
-def crash_with_a_lease(queue, clock, mailer):
-    with process("checkout"):
-        queue.enqueue("send-receipt", ORDER)
-
-    with process("worker A"):
-        queue.claim()
-        crash("before it can send the receipt")
-
-    with process("worker B"):
-        clock.advance(10_000)
-        print("after 10s, claimable?", queue.claim() is not None)
-
-        clock.advance(20_000)
-        job = queue.claim()
-        print("after 30s, attempt", job.attempts)
-        mailer.send_receipt(job.payload)
-        queue.ack(job.token)
-
-
-def crash_without_a_lease(queue, clock, mailer):
-    with process("checkout"):
-        queue.enqueue("send-receipt", ORDER)
-
-    with process("worker A"):
-        job = queue.claim()
+def work_without_a_lease(queue, mailer):
+    while job := queue.claim():
         queue.ack(job.token)  # like popping the job off a list
-        crash("before it can send the receipt")
+        mailer.send_receipt(job.payload)
 
-    with process("worker B"):
-        clock.advance(30_000)
-        print("after 30s, claimable?", queue.claim() is not None)
+
+def checkout(queue, order, job_id):
+    try:
+        queue.enqueue("send-receipt", order, job_id)
+    except TimeoutError:
+        queue.enqueue("send-receipt", order, job_id)
+
+
+def life_of_a_job(queue, clock, mailer):
+    def poll():
+        print("jobs in the queue after the claim:", queue.pending)
+        with process("worker B"):
+            print("can worker B claim it too?", queue.claim() is not None)
+
+    run("checkout", checkout, queue, ORDER, None)
+    clock.call_at(10_000, poll)  # while worker A waits for the mail provider
+    run("worker A", work, queue, mailer)
+
+    if queue.pending:
+        clock.advance(1_000)  # the retry delay
+        run("worker B", work, queue, mailer)
+    print("jobs in the queue after the ack:", queue.pending)
+
+
+def two_workers(queue, clock, mailer, worker):
+    run("checkout", checkout, queue, ORDER, None)
+    run("worker A", worker, queue, mailer)
+
+    clock.advance(10_000)
+    run("worker B", worker, queue, mailer)
+    print("receipts after 10s:", mailer.sent)
+
+    clock.advance(20_000)
+    run("worker B", worker, queue, mailer)
+    print("receipts after 30s:", mailer.sent)
+
+
+def enqueue_with_a_retry(queue, mailer, use_order_id):
+    job_id = f"receipt-{ORDER['order_id']}" if use_order_id else None
+    run("checkout", checkout, queue, ORDER, job_id)
+    print("jobs in the queue:", queue.pending)
+
+    run("worker A", work, queue, mailer)
+    print("receipts sent:", mailer.sent)
 
 
 def by_hand(queue, clock, mailer, buttons):
@@ -96,15 +82,10 @@ def by_hand(queue, clock, mailer, buttons):
                     print(actor, "ack:", queue.ack(job.token))
                 case "fail":
                     print(actor, "fail:", queue.fail(job.token, "mail provider: 503"))
-                case "reject":
-                    result = queue.fail(job.token, "no such address", permanent=True)
-                    print(actor, "fail:", result)
                 case "renew":
                     print(actor, "renew:", queue.renew(job.token))
                 case "release":
                     print(actor, "release:", queue.release(job.token))
-                case "crash":
-                    crash()
                 case "wait":
                     clock.advance(value)
                 case "sweep":  # the hardened queue does this on a timer

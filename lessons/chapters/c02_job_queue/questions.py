@@ -13,9 +13,12 @@ def find_redelivery_ms(run: Run) -> int | None:
 QUESTIONS = [
     Question(
         name="job-after-a-crash",
-        prompt="Worker A has crashed with job-1. Worker B polls at 10 s and again at 30 s. When does it get the job?",
+        prompt=(
+            "Worker A is about to claim job-1 with a 30 s lease, and then lose power. "
+            "Worker B polls at 10 s and again at 30 s. When does it get the job?"
+        ),
         scenario="crash",
-        ask_at="crash",
+        ask_at="enqueue",
         reveal_at="second-claim",
         answer=find_redelivery_ms,
         choices=[

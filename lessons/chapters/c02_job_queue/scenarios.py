@@ -6,38 +6,45 @@ from lessons.authoring import params
 from lessons.authoring.queue_factory import make_queue
 from lessons.authoring.scenario import Comparison, Control, Scenario, Side, first, nth
 from lessons.chapters.c02_job_queue import diagram, interactive, programs
-from lessons.chapters.c02_job_queue.outcomes import expect_one_receipt_per_job
+from lessons.chapters.c02_job_queue.outcomes import expect_one_receipt_per_order
+from lessons.chapters.c02_job_queue.services import SlowMailer
 from lessons.simulation import facts
+from lessons.simulation.faults import Fault
 from lessons.simulation.recorder import Recorder
 from lessons.simulation.services import Mailer
 
 
 @dataclass(frozen=True)
 class LifeSettings:
-    attempt: str = params.choice(
-        "succeeds",
-        {"succeeds": "Succeeds", "fails": "Fails", "fails-permanently": "Fails permanently"},
-        label="The first attempt",
-    )
+    attempt: str = params.choice("succeeds", {"succeeds": "Succeeds", "fails": "Fails"}, label="The first attempt")
 
 
 def run_life(settings: LifeSettings, recorder: Recorder) -> None:
-    program = {
-        "succeeds": programs.succeed,
-        "fails": programs.fail_once,
-        "fails-permanently": programs.fail_permanently,
-    }[settings.attempt]
-    recorder.play(program, make_queue(recorder), recorder.clock, Mailer(recorder))
+    mailer = SlowMailer(recorder, fails_once=settings.attempt == "fails")
+    recorder.play(programs.life_of_a_job, make_queue(recorder), recorder.clock, mailer)
 
 
 @dataclass(frozen=True)
 class CrashSettings:
     take: str = params.choice("lease", {"lease": "Leases the job", "delete": "Deletes the job"}, label="Worker A")
+    crash: str = params.crash_point("before-send-receipt", process="worker A")
 
 
 def run_crash(settings: CrashSettings, recorder: Recorder) -> None:
-    program = programs.crash_with_a_lease if settings.take == "lease" else programs.crash_without_a_lease
-    recorder.play(program, make_queue(recorder), recorder.clock, Mailer(recorder))
+    queue, mailer = recorder.faults.wrap(make_queue(recorder)), recorder.faults.wrap(Mailer(recorder))
+    worker = programs.work if settings.take == "lease" else programs.work_without_a_lease
+    recorder.play(programs.two_workers, queue, recorder.clock, mailer, worker)
+
+
+@dataclass(frozen=True)
+class DuplicateSettings:
+    job_id: str = params.choice("order", {"order": "From the order", "generated": "Generated"}, label="Job ID")
+
+
+def run_duplicate(settings: DuplicateSettings, recorder: Recorder) -> None:
+    recorder.faults.planned.append(Fault("timeout", "checkout", "before-enqueue"))
+    queue = recorder.faults.wrap(make_queue(recorder))
+    recorder.play(programs.enqueue_with_a_retry, queue, Mailer(recorder), settings.job_id == "order")
 
 
 KEY_STEPS = {
@@ -62,20 +69,35 @@ SCENARIOS = [
         Params=LifeSettings,
         run=run_life,
         diagram=diagram.draw,
-        outcome=expect_one_receipt_per_job,
+        outcome=expect_one_receipt_per_order,
         key_steps=KEY_STEPS,
         controls=[Control("attempt")],
     ),
     Scenario(
         name="crash",
         title="A worker crashes",
-        intro="Ada should get one receipt, but worker A is about to lose power.",
+        intro="Ada should get one receipt, and two workers share the queue.",
         Params=CrashSettings,
         run=run_crash,
         diagram=diagram.draw,
-        outcome=expect_one_receipt_per_job,
+        outcome=expect_one_receipt_per_order,
         key_steps=KEY_STEPS,
         controls=[Control("take")],
+    ),
+    Scenario(
+        name="duplicate-id",
+        title="An enqueue times out",
+        intro="Ada should get one receipt, but checkout's connection to the queue is unreliable.",
+        Params=DuplicateSettings,
+        run=run_duplicate,
+        diagram=diagram.draw,
+        outcome=expect_one_receipt_per_order,
+        key_steps={
+            **KEY_STEPS,
+            "timeout": first(facts.Noted, topic="timeout"),
+            "duplicate-ignored": first(facts.DuplicateIgnored),
+        },
+        controls=[Control("job_id")],
     ),
     Scenario(
         name="by-hand",
@@ -84,9 +106,8 @@ SCENARIOS = [
         Params=interactive.Session,
         run=interactive.run,
         diagram=diagram.draw_with_buttons,
-        outcome=expect_one_receipt_per_job,
+        outcome=expect_one_receipt_per_order,
         key_steps=KEY_STEPS,
-        controls=[Control("queue")],
         actions=interactive.session_actions,
         caption=interactive.caption,
         interactive=True,

@@ -5,6 +5,7 @@ from dataclasses import replace
 from lessons.authoring import components
 from lessons.authoring.diagram import Area, Box, Card, Diagram, Layout, Point, Tone
 from lessons.authoring.moment import Moment
+from lessons.chapters.c08_fan_out.outcomes import latest_status
 from lessons.chapters.c08_fan_out.services import ROLES
 from lessons.simulation import facts
 from lessons.simulation.durations import format_duration
@@ -12,25 +13,25 @@ from lessons.simulation.durations import format_duration
 WORKER, PAGE = "the worker", "the order page"
 EMAIL, WAREHOUSE, LOYALTY = (role.service for role in ROLES.values())
 SERVICE_LOOKS = {
-    "email": ("Email", "mail", "receipt sent"),
-    "warehouse": ("Warehouse", "package", "items picked"),
-    "loyalty": ("Loyalty", "coins", "points added"),
+    "email": ("Email", "mail", "receipt"),
+    "warehouse": ("Warehouse", "package", "pick"),
+    "loyalty": ("Loyalty", "coins", "points"),
 }
 
 
 def lay_out_rows() -> tuple[Layout, Layout]:
     """Return the wide and tall layouts that give each subscriber a queue."""
-    wide: dict[str, Area] = {"checkout": (0, 122, 116, 62)}
-    tall: dict[str, Area] = {"checkout": (0, 0, 116, 62)}
+    wide: dict[str, Area] = {"checkout": (0, 130, 116, 42)}
+    tall: dict[str, Area] = {"checkout": (0, 0, 116, 42)}
     routes: dict[str, list[Point]] = {}
     for row, (name, role) in enumerate(ROLES.items()):
         worker = f"the {name} worker"
-        y = row * 104
-        wide |= {name: (152, y, 250, 98), worker: (462, y, 116, 98), role.service: (604, y, 196, 98)}
-        y = 72 + row * 204
-        tall |= {name: (24, y, 336, 80), worker: (24, y + 116, 116, 76), role.service: (164, y + 116, 196, 76)}
-        routes[f"checkout>{name}"] = [(6, 62), (6, y + 40), (24, y + 40)]
-    return Layout(800, 306, wide), Layout(360, 672, tall, routes)
+        y = row * 102
+        wide |= {name: (148, y, 258, 98), worker: (462, y, 116, 98), role.service: (604, y, 196, 98)}
+        y = 50 + row * 160
+        tall |= {name: (18, y, 172, 152), worker: (242, y, 118, 62), role.service: (198, y + 78, 162, 74)}
+        routes[f"checkout>{name}"] = [(6, 42), (6, y + 54), (18, y + 54)]
+    return Layout(800, 302, wide), Layout(360, 522, tall, routes)
 
 
 QUEUE_EACH = lay_out_rows()
@@ -71,9 +72,9 @@ UPDATES = (
         800,
         190,
         {
-            "the shop": (0, 74, 90, 42),
-            "jobs": (120, 0, 200, 190),
-            WORKER: (390, 35, 150, 120),
+            "the shop": (0, 74, 88, 42),
+            "jobs": (116, 0, 224, 190),
+            WORKER: (400, 35, 140, 120),
             PAGE: (604, 25, 196, 140),
         },
     ),
@@ -82,7 +83,7 @@ UPDATES = (
 
 
 def draw_queue_each(moment: Moment) -> Diagram:
-    boxes, wires = [components.process_box(moment, "checkout", footer="publishes")], []
+    boxes, wires = [components.process_box(moment, "checkout")], []
     for name, role in ROLES.items():
         worker = f"the {name} worker"
         boxes += [
@@ -117,11 +118,13 @@ def draw_one_job(moment: Moment) -> Diagram:
 
 def draw_updates(moment: Moment) -> Diagram:
     shown = ["new", *(fact.key for fact in moment.facts(facts.SideEffect))]
-    tone: Tone = "good" if shown[-1] == "shipped" else "bad" if "shipped" in shown else "plain"
+    latest = latest_status(moment)
+    tone: Tone = "good" if shown[-1] == latest else "bad" if latest in shown else "plain"
+    statuses = {fact.job.id: str(fact.payload.get("status", "")) for fact in moment.facts(facts.Enqueued)}
     history = " → ".join(shown) if len(shown) > 1 else ""
     boxes = [
         components.process_box(moment, "the shop"),
-        components.queue_box(moment),
+        components.name_jobs(components.queue_box(moment), statuses),
         components.worker_box(moment, WORKER),
         Box(PAGE, "Ada's order page", "monitor", value=shown[-1], value_tone=tone, footer=history),
     ]
@@ -141,15 +144,16 @@ def queue_box(moment: Moment, name: str, title: str) -> Box:
         replace(card, note="leased", detail="", progress=None) if card.tone == "leased" else card for card in cards
     ]
     cards += [Card(job.id, "dead letter", "bad") for job in queue.dead]
+    cards = [replace(card, label=card.label.partition(":")[0]) for card in cards]  # The title names the subscriber.
     is_duplicate = isinstance(moment.fact, facts.DuplicateIgnored) and moment.fact.job.queue == name
     tone: Tone = "good" if is_duplicate else "plain"
     return Box(name, title, "layers", tone, "ignored" if is_duplicate else "", cards=cards, empty="empty")
 
 
 def worker_box(moment: Moment, actor: str) -> Box:
-    """Draw a worker with its attempt number. The job's long ID is already shown in the queue next to it."""
+    """Draw a worker with its attempt number. The queue next to it already shows the job."""
     box = components.worker_box(moment, actor)
-    return replace(box, title="Worker", cards=[replace(card, label=card.note, note="") for card in box.cards])
+    return replace(box, title="Worker", cards=(), empty=box.cards[0].note if box.cards else box.empty)
 
 
 def service_box(moment: Moment, name: str) -> Box:

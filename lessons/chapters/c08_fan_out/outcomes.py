@@ -1,5 +1,7 @@
 """Outcomes of the scenarios in the chapter on fan-out."""
 
+from typing import cast
+
 from lessons.authoring.moment import Moment
 from lessons.authoring.outcome import Outcome
 from lessons.chapters.c08_fan_out.services import ROLES
@@ -33,7 +35,7 @@ def expect_each_once(moment: Moment) -> Outcome:
     if missing := [name for name, steps in effects.items() if not steps]:
         dead = tuple(moment.steps(facts.DeadLettered))
         who = join_names(missing)
-        summary = f"The job was dead-lettered, so {who}" if dead else capitalize(who)
+        summary = f"A job was dead-lettered, so {who}" if dead else capitalize(who)
         return Outcome("bad", label, f"{summary} never handled the order.", dead)
     summary = "Each subscriber handled the event once."
     if copies := len(moment.steps(facts.DuplicateIgnored)) // len(ROLES):
@@ -48,33 +50,51 @@ def expect_independence(moment: Moment) -> Outcome:
         return outcome
     done = {name: steps[0] for name, steps in effects_by_subscriber(moment).items()}
     evidence = (*moment.steps(facts.CallFailed), *done.values())
-    if moment.params.trouble == "none":
+    troubled = [name for name, role in ROLES.items() if moment.steps(facts.CallFailed, service=role.service)]
+    if not troubled:
         return Outcome("good", outcome.label, "Each service handled the order once.", evidence)
 
-    troubled = moment.params.subscriber
-    finished_at = format_duration(done.pop(troubled).at_ms)
+    who = join_names(troubled)
+    finished_at = format_duration(max(done.pop(name).at_ms for name in troubled))
     if delayed := [name for name, step in done.items() if step.at_ms]:
         waited = format_duration(max(step.at_ms for step in done.values()))
-        summary = f"{capitalize(join_names(delayed))} had to wait {waited}, although only {troubled} was in trouble."
+        summary = f"{capitalize(join_names(delayed))} had to wait {waited}, although only {who} was down."
         return Outcome("bad", f"{plural(len(delayed), 'service')} held up", summary, evidence)
-    summary = (
-        f"{capitalize(troubled)} finished at {finished_at}. {capitalize(join_names(list(done)))} didn't have to wait."
-    )
+    summary = f"{capitalize(who)} finished at {finished_at}."
+    if done:
+        summary += f" {capitalize(join_names(list(done)))} didn't have to wait."
     return Outcome("good", outcome.label, summary, evidence)
 
 
+def latest_status(moment: Moment) -> str | None:
+    """Return the status in the update with the highest version so far."""
+    changes = [fact.payload for fact in moment.facts(facts.Enqueued)]
+    newest = max(reversed(changes), key=lambda change: cast(int, change.get("version", 0)), default=None)
+    return str(newest.get("status")) if newest else None
+
+
+def skipped_updates(moment: Moment) -> list[str]:
+    """Return the IDs of the acked jobs whose status has never been on the page."""
+    return [
+        fact.job.id
+        for fact in moment.facts(facts.Enqueued)
+        if moment.steps(facts.Acked, job=fact.job.id)
+        and not moment.steps(facts.SideEffect, key=str(fact.payload.get("status")))
+    ]
+
+
 def expect_latest_status(moment: Moment) -> Outcome:
-    """Expect the order page to end up showing "shipped"."""
-    shown = [fact.key for fact in moment.facts(facts.SideEffect)]
+    """Expect the order page to end up showing the newest status."""
+    shown, latest = [fact.key for fact in moment.facts(facts.SideEffect)], latest_status(moment)
     evidence = (*moment.steps(facts.CallFailed), *moment.steps(facts.SideEffect))
     if not shown and moment.finished:
-        return Outcome("bad", "Never updated", "Ada's order has shipped, but her page was never updated.", evidence)
-    if shown and shown[-1] != "shipped" and (moment.finished or "shipped" in shown):
-        summary = f"Ada's order has shipped, but her page says “{shown[-1]}”."
-        return Outcome("bad", f"“{shown[-1]}”, expected “shipped”", summary, evidence)
+        return Outcome("bad", "Never updated", "Ada's order page was never updated.", evidence)
+    if shown and shown[-1] != latest and (moment.finished or latest in shown):
+        summary = f"The latest status of Ada's order is “{latest}”, but her page says “{shown[-1]}”."
+        return Outcome("bad", f"“{shown[-1]}”, expected “{latest}”", summary, evidence)
     if not moment.finished:
         return Outcome("pending", "Updates in progress", "The updates are still being applied.", evidence)
-    summary = "Ada's page ends up showing “shipped”, which is correct."
-    if "paid" not in shown and moment.steps(facts.Acked, job="v1"):
-        summary = "The worker skipped the old update, so the page is correct."
-    return Outcome("good", "Shows “shipped”", summary, evidence)
+    summary = f"Ada's page shows the latest status, “{latest}”."
+    if skipped := skipped_updates(moment):
+        summary = f"The worker skipped {join_names(skipped)}. {summary}"
+    return Outcome("good", f"Shows “{latest}”", summary, evidence)

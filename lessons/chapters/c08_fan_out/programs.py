@@ -1,113 +1,83 @@
 """The programs that the chapter on fan-out runs and shows."""
 
-from lessons.reference.backoff import exponential_backoff
 from lessons.reference.fan_out import publish
-from lessons.simulation.program_helpers import print, process, run_processes, sleep, start, work
+from lessons.simulation.program_helpers import print, run, run_processes, sleep, start
 
 ORDER = {"order_id": 1001, "customer_id": 7, "amount_kobo": 2_042_500}
-backoff = exponential_backoff(1_000, 60_000)
 
 
-def publish_twice(subscribers, services):
-    with process("checkout"):
-        publish("order-1001-paid", ORDER, subscribers)
-        publish("order-1001-paid", ORDER, subscribers)  # the producer retries
-    print(*(f"{sub.name}: {sub.queue.pending}" for sub in subscribers))
+def checkout(order, subscribers):
+    publish(f"order-{order['order_id']}-paid", order, subscribers)
 
+
+def checkout_with_one_job(order, queue):
+    queue.enqueue("fulfill-order", order, f"order-{order['order_id']}-paid")
+
+
+def worker(queue, handler, *args):
+    while queue.pending:
+        if job := queue.claim():
+            try:
+                handler(job.payload, *args)
+            except Exception as error:
+                queue.fail(job.token, str(error))
+            else:
+                queue.ack(job.token)
+        else:
+            yield sleep(1_000)
+
+
+def run_workers(subscribers, services):
     for sub in subscribers:
-        with process(f"the {sub.name} worker"):
-            job = sub.queue.claim()
-            services[sub.name].handle(job.payload)
-            sub.queue.ack(job.token)
+        start(f"the {sub.name} worker", worker(sub.queue, services[sub.name].handle))
+    run_processes()
 
 
-def publish_again_later(subscribers, services):
-    for _ in range(2):
-        with process("checkout"):
-            publish("order-1001-paid", ORDER, subscribers)
-        print(*(f"{sub.name}: {sub.queue.pending}" for sub in subscribers))
-
-        for sub in subscribers:
-            with process(f"the {sub.name} worker"):
-                if job := sub.queue.claim():
-                    services[sub.name].handle(job.payload)
-                    sub.queue.ack(job.token)
+def publish_an_event(subscribers, services, again):
+    run("checkout", checkout, ORDER, subscribers)
+    if again == "later":
+        run_workers(subscribers, services)
+    if again != "never":
+        run("checkout", checkout, ORDER, subscribers)  # the producer retries
+    print(*(f"{sub.name}: {sub.queue.pending}" for sub in subscribers))
+    run_workers(subscribers, services)
 
 
 def queue_each(subscribers, services):
-    def worker(queue, service):
-        while queue.pending:
-            job = queue.claim()
-            try:
-                yield work(service.latency_ms)
-                service.handle(job.payload)
-                queue.ack(job.token)
-            except ConnectionError as error:
-                if queue.fail(job.token, str(error)) == "retry":
-                    yield sleep(backoff(job.attempts))
-
-    with process("checkout"):
-        publish("order-1001-paid", ORDER, subscribers)
-    for sub in subscribers:
-        start(f"the {sub.name} worker", worker(sub.queue, services[sub.name]))
-    run_processes()
+    run("checkout", checkout, ORDER, subscribers)
+    run_workers(subscribers, services)
     print(*(f"{name}: {service.handled}" for name, service in services.items()))
+
+
+def fulfill(order, email, warehouse, loyalty):
+    email.handle(order)      # sends the receipt
+    warehouse.handle(order)  # picks the items
+    loyalty.handle(order)    # credits the points
 
 
 def one_job(queue, services):
-    def worker():
-        while queue.pending:
-            job = queue.claim()
-            try:
-                for service in services.values():  # email, warehouse, loyalty
-                    yield work(service.latency_ms)
-                    service.handle(job.payload)
-                queue.ack(job.token)
-            except ConnectionError as error:
-                if queue.fail(job.token, str(error)) == "retry":
-                    yield sleep(backoff(job.attempts))
-
-    with process("checkout"):
-        queue.enqueue("fulfill-order", ORDER, id="order-1001-paid")
-    start("the worker", worker())
+    run("checkout", checkout_with_one_job, ORDER, queue)
+    start("the worker", worker(queue, fulfill, *services.values()))
     run_processes()
     print(*(f"{name}: {service.handled}" for name, service in services.items()))
 
 
-def apply_every_update(queue, clock, page):
-    with process("the shop"):
-        queue.enqueue("show-status", {"status": "paid", "version": 1}, id="v1")
-        queue.enqueue("show-status", {"status": "shipped", "version": 2}, id="v2")
-
-    with process("the worker"):
-        while queue.pending:
-            if job := queue.claim():
-                try:
-                    page.update(job.payload)
-                    queue.ack(job.token)
-                except ConnectionError as error:
-                    queue.fail(job.token, str(error))
-            else:
-                clock.advance(1_000)
-
-    print("Ada sees:", page.status)
+def apply_every_update(change, page):
+    page.update(change)
 
 
-def skip_old_updates(queue, clock, page):
-    with process("the shop"):
-        queue.enqueue("show-status", {"status": "paid", "version": 1}, id="v1")
-        queue.enqueue("show-status", {"status": "shipped", "version": 2}, id="v2")
+def apply_if_newer(change, page):
+    if change["version"] > page.version:
+        page.update(change)
 
-    with process("the worker"):
-        while queue.pending:
-            if job := queue.claim():
-                try:
-                    if job.payload["version"] > page.version:
-                        page.update(job.payload)
-                    queue.ack(job.token)
-                except ConnectionError as error:
-                    queue.fail(job.token, str(error))
-            else:
-                clock.advance(1_000)
 
+def report_progress(queue):
+    queue.enqueue("show-status", {"status": "paid", "version": 1}, "v1")
+    queue.enqueue("show-status", {"status": "shipped", "version": 2}, "v2")
+
+
+def two_updates(queue, page, handler):
+    run("the shop", report_progress, queue)
+    start("the worker", worker(queue, handler, page))
+    run_processes()
     print("Ada sees:", page.status)

@@ -13,6 +13,10 @@ def repeated_effects(run: Run) -> set[str]:
     return {fact.kind for fact in run.end.facts(facts.SideEffect) if fact.count > 1}
 
 
+def statuses_shown(run: Run) -> list[str]:
+    return [fact.key for fact in run.end.facts(facts.SideEffect)]
+
+
 QUESTIONS = [
     Question(
         name="jobs-after-publishing-twice",
@@ -42,12 +46,28 @@ QUESTIONS = [
                 "It resumes at the loyalty call",
                 "The queue doesn't know how far a job got, only that it failed.",
             ),
+            Answer({"receipt", "pick"}, "It makes all three calls again", "A queue can only retry a whole job."),
             Answer(
                 None,
                 "It skips loyalty and acks the job",
                 "A retry runs the same handler, and nothing tells it to skip a call.",
             ),
-            Answer({"receipt", "pick"}, "It makes all three calls again", "A queue can only retry a whole job."),
+        ],
+    ),
+    Question(
+        name="status-after-a-retry",
+        prompt=(
+            "The shop enqueued “paid” and then “shipped”. “Paid” has failed once, and its retry will work. "
+            "Which statuses does Ada's page show?"
+        ),
+        scenario="old-update",
+        ask_at="first-failure",
+        reveal_at="overwritten",
+        answer=statuses_shown,
+        choices=[
+            Answer(["paid", "shipped"], "“Paid”, then “shipped”", "A failed job doesn't hold up the jobs behind it."),
+            Answer(["shipped", "paid"], "“Shipped”, then “paid”", "The second job runs while the first is delayed."),
+            Answer(["shipped"], "Only “shipped”", "The queue doesn't know that one job makes another obsolete."),
         ],
     ),
 ]

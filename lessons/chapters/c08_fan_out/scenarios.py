@@ -8,20 +8,19 @@ from lessons.authoring.queue_factory import make_queue, queue_setting
 from lessons.authoring.scenario import Comparison, Control, Scenario, Side, first, nth
 from lessons.chapters.c08_fan_out import diagram, outcomes, programs
 from lessons.chapters.c08_fan_out.services import ROLES, OrderPage, OrderService
+from lessons.reference.backoff import exponential_backoff
 from lessons.reference.fan_out import Subscriber
 from lessons.simulation import facts
 from lessons.simulation.durations import format_duration
+from lessons.simulation.narration import capitalize
 from lessons.simulation.recorder import Recorder
 
-LEASE_MS = 120_000
-"""Longer than the slowest allowed call, so that no lease expires in this chapter."""
+BACKOFF = exponential_backoff(1_000, 60_000)
 
 
 def make_subscribers(recorder: Recorder, kind: str = "basic") -> list[Subscriber]:
     return [
-        Subscriber(
-            name, role.job_type, make_queue(recorder, kind, name=name, lease_ms=LEASE_MS, backoff=programs.backoff)
-        )
+        Subscriber(name, role.job_type, make_queue(recorder, kind, name=name, backoff=BACKOFF))
         for name, role in ROLES.items()
     ]
 
@@ -32,30 +31,29 @@ def make_services(recorder: Recorder) -> dict[str, OrderService]:
 
 @dataclass(frozen=True)
 class PublishSettings:
-    again: str = params.choice("now", {"now": "Right away", "later": "After the acks"}, label="Publish again")
+    again: str = params.choice(
+        "now", {"never": "Never", "now": "Right away", "later": "After the acks"}, label="Publish again"
+    )
     queue: str = queue_setting("The hardened queue remembers a job's ID for five minutes after its ack.")
 
 
 def run_publish_twice(settings: PublishSettings, recorder: Recorder) -> None:
-    program = programs.publish_twice if settings.again == "now" else programs.publish_again_later
-    recorder.play(program, make_subscribers(recorder, settings.queue), make_services(recorder))
+    subscribers = make_subscribers(recorder, settings.queue)
+    recorder.play(programs.publish_an_event, subscribers, make_services(recorder), settings.again)
 
 
 @dataclass(frozen=True)
 class TroubleSettings:
-    subscriber: str = params.choice("loyalty", {name: name.capitalize() for name in ROLES}, label="Trouble at")
-    trouble: str = params.choice("down", {"none": "Healthy", "slow": "Slow", "down": "Down"}, label="That service is")
-    duration_ms: int = params.duration(
-        "3s", low="1s", high="1m", label="Duration", help="How long the outage or the slow call lasts."
+    subscriber: str = params.choice(
+        "loyalty", {"none": "None", **{name: name.capitalize() for name in ROLES}}, label="Outage"
     )
+    duration_ms: int = params.duration("3s", low="1s", high="1m", label="Lasts", help="How long the outage lasts.")
 
 
 def make_troubled_services(settings: TroubleSettings, recorder: Recorder) -> dict[str, OrderService]:
     services = make_services(recorder)
-    if settings.trouble == "down":
+    if settings.subscriber in services:
         services[settings.subscriber].down_until(settings.duration_ms)
-    elif settings.trouble == "slow":
-        services[settings.subscriber].slow_down(settings.duration_ms)
     return services
 
 
@@ -64,7 +62,7 @@ def run_queue_each(settings: TroubleSettings, recorder: Recorder) -> None:
 
 
 def run_one_job(settings: TroubleSettings, recorder: Recorder) -> None:
-    queue = make_queue(recorder, lease_ms=LEASE_MS, backoff=programs.backoff)
+    queue = make_queue(recorder, backoff=BACKOFF)
     recorder.play(programs.one_job, queue, make_troubled_services(settings, recorder))
 
 
@@ -74,15 +72,16 @@ class UpdateSettings:
 
 
 def run_old_update(settings: UpdateSettings, recorder: Recorder) -> None:
-    program = programs.skip_old_updates if settings.version_check else programs.apply_every_update
-    recorder.play(program, make_queue(recorder), recorder.clock, OrderPage(recorder))
+    handler = programs.apply_if_newer if settings.version_check else programs.apply_every_update
+    recorder.play(programs.two_updates, make_queue(recorder), OrderPage(recorder), handler)
 
 
 def caption_fan_out(moment: Moment) -> str | None:
     """Describe each job as a subscriber's copy of the event, instead of by its long ID."""
     match fact := moment.fact:
         case facts.Enqueued() if fact.job.queue == next(iter(ROLES)):
-            return f"Checkout publishes order-1001-paid. A copy goes to the {fact.job.queue} queue."
+            event = fact.job.id.partition(":")[0]
+            return f"{capitalize(fact.actor)} publishes {event}. A copy goes to the {fact.job.queue} queue."
         case facts.Enqueued():
             return f"Another copy goes to the {fact.job.queue} queue."
         case facts.DuplicateIgnored():
@@ -91,6 +90,10 @@ def caption_fan_out(moment: Moment) -> str | None:
             return f"The {fact.job.queue} worker claims its job{' again' if fact.attempt > 1 else ''}."
         case facts.Acked():
             return f"The {fact.job.queue} worker acks its job."
+        case facts.PolledEmpty():
+            return f"The {fact.queue} worker polls, but no job is ready."
+        case facts.DeadLettered():
+            return f"Attempt {fact.attempt} was the last, so the {fact.job.queue} queue dead-letters its job."
         case facts.RetryScheduled():
             delay = format_duration(fact.run_at_ms - moment.now_ms)
             return f"Attempt {fact.attempt} failed, so the {fact.job.queue} queue will retry its job in {delay}."
@@ -99,8 +102,8 @@ def caption_fan_out(moment: Moment) -> str | None:
 
 def caption_skipped_update(moment: Moment) -> str | None:
     fact = moment.fact
-    if isinstance(fact, facts.Acked) and not moment.steps(facts.SideEffect, job=fact.job.id):
-        return f"The page already has a newer version, so the worker acks {fact.job.id} without applying it."
+    if isinstance(fact, facts.Acked) and fact.job.id in outcomes.skipped_updates(moment):
+        return f"The worker acks {fact.job.id} without changing the page."
     return None
 
 
@@ -114,19 +117,19 @@ KEY_STEPS = {
     "second-pick": nth(2, facts.SideEffect, kind="pick"),
     "points-credited": first(facts.SideEffect, kind="credit"),
 }
+OUTAGE_CONTROLS = [Control("subscriber"), Control("duration", ["1s", "3s", "1m"])]
 
 SCENARIOS = [
     Scenario(
         name="published-twice",
-        title="Published twice",
-        intro="Ada has paid for order 1001, and three subscribers need to know.",
+        title="Publishing an event",
+        intro="Ada has paid for her order, and three subscribers need to know.",
         Params=PublishSettings,
         run=run_publish_twice,
         diagram=diagram.draw_queue_each,
         caption=caption_fan_out,
         outcome=outcomes.expect_each_once,
         key_steps=KEY_STEPS,
-        controls=[Control("again"), Control("queue")],
     ),
     Scenario(
         name="one-job",
@@ -137,7 +140,7 @@ SCENARIOS = [
         diagram=diagram.draw_one_job,
         outcome=outcomes.expect_independence,
         key_steps=KEY_STEPS,
-        controls=[Control("subscriber"), Control("trouble")],
+        controls=OUTAGE_CONTROLS,
     ),
     Scenario(
         name="queue-each",
@@ -149,17 +152,18 @@ SCENARIOS = [
         caption=caption_fan_out,
         outcome=outcomes.expect_independence,
         key_steps=KEY_STEPS,
-        controls=[Control("subscriber"), Control("trouble")],
+        controls=OUTAGE_CONTROLS,
     ),
     Scenario(
         name="old-update",
-        title="Updates out of order",
+        title="Two status updates",
         intro="Ada's order is paid and then shipped. Each change is a job that updates her order page.",
         Params=UpdateSettings,
         run=run_old_update,
         diagram=diagram.draw_updates,
         outcome=outcomes.expect_latest_status,
         key_steps={
+            "first-failure": first(facts.CallFailed),
             "first-retry": first(facts.RetryScheduled),
             "shipped": first(facts.SideEffect, key="shipped"),
             "overwritten": first(facts.SideEffect, key="paid"),
@@ -167,7 +171,6 @@ SCENARIOS = [
         },
         controls=[Control("version_check")],
         caption=caption_skipped_update,
-        advanced=True,
     ),
 ]
 

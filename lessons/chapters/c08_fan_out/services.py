@@ -39,12 +39,7 @@ class OrderService(Service):
     def __init__(self, recorder: Recorder, role: Role) -> None:
         super().__init__(recorder, role.service)
         self.role = role
-        self.latency_ms = 0
         self.handled = 0
-
-    def slow_down(self, latency_ms: int) -> None:
-        self.latency_ms = latency_ms
-        self.set_status("slow")
 
     def handle(self, order: Mapping[str, Any]) -> None:
         """Do this service's part of an order, which has an "order_id" and an "amount_kobo"."""

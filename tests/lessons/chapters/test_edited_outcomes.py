@@ -8,9 +8,9 @@ import pytest
 from lessons.catalog import contents
 from lessons.chapters.c01_sync_checkout.diagram import request_spans
 
-SEND_ORDER = "mailer.send_receipt(ORDER)"
+SEND_ORDER = "mailer.send_receipt(order)"
 SEND_JOB = "mailer.send_receipt(job.payload)"
-PUBLISH_AGAIN = 'publish("order-1001-paid", ORDER, subscribers)  # the producer retries'
+PUBLISH_AGAIN = 'run("checkout", checkout, ORDER, subscribers)  # the producer retries'
 
 
 @pytest.fixture
@@ -34,9 +34,10 @@ def play_edited(monkeypatch):
 @pytest.mark.parametrize(
     ("slug", "old", "new", "status", "fact"),
     [
-        ("sync-checkout", SEND_ORDER, "card.charge(ORDER)", "bad", "saw a confirmation"),
+        ("sync-checkout", SEND_ORDER, "card.charge(order)", "bad", "saw a confirmation"),
         ("sync-checkout", SEND_ORDER, "pass", "bad", "no receipt"),
-        ("sync-checkout/queued", "card.charge(ORDER)", "pass", "bad", "wasn't charged"),
+        ("sync-checkout/queued", "card.charge(order)", "pass", "bad", "wasn't charged"),
+        ("job-queue", "queue, ORDER, None", "queue, {'order_id': 7777}, None", "good", "order 7777"),
         ("job-queue", "queue.ack(job.token)", "None", "bad", "job-1"),
         ("retries", SEND_JOB, f"{SEND_JOB}; {SEND_JOB}", "bad", "twice"),
         ("retries/crowd", "1001 + jobs", "1011", "good", "Every receipt"),
@@ -61,7 +62,9 @@ def play_edited(monkeypatch):
         ),
         ("outbox", SEND_JOB, f"{SEND_JOB}; {SEND_JOB}", "bad", "twice"),
         ("fan-out", PUBLISH_AGAIN, f"for _ in range(2): {PUBLISH_AGAIN}", "good", "3 times"),
-        ("fan-out/old-update", "page.update(job.payload)", "pass", "bad", "never updated"),
+        ("fan-out/old-update", "page.update(change)", "pass", "bad", "never updated"),
+        ("fan-out/old-update", '"version": 1', '"version": 3', "good", "“paid”"),
+        ("fan-out/old-update", '"shipped"', '"delivered"', "bad", "“delivered”"),
     ],
 )
 def test_the_outcome_follows_an_edit(play_edited, slug, old, new, status, fact):
@@ -72,6 +75,6 @@ def test_the_outcome_follows_an_edit(play_edited, slug, old, new, status, fact):
 
 
 def test_the_checkout_diagram_shows_both_charges_of_one_request(play_edited):
-    run = play_edited("sync-checkout", SEND_ORDER, "card.charge(ORDER)")
+    run = play_edited("sync-checkout", SEND_ORDER, "card.charge(order)")
 
     assert request_spans(run.end)[0].calls == [(0, 10), (70, 10)]

@@ -24,13 +24,12 @@ def test_publishing_again_is_harmless_while_the_queue_remembers_the_id(again, qu
     assert run.outcome().status == status
 
 
-@pytest.mark.parametrize("trouble", ["down", "slow"])
 @pytest.mark.parametrize(
     ("subscriber", "expected"),
     [("email", [[3], [0], [0]]), ("warehouse", [[0], [3], [0]]), ("loyalty", [[0], [0], [3]])],
 )
-def test_separate_queues_confine_trouble_to_one_subscriber(subscriber, expected, trouble):
-    run = play("queue-each", subscriber=subscriber, trouble=trouble)
+def test_separate_queues_confine_trouble_to_one_subscriber(subscriber, expected):
+    run = play("queue-each", subscriber=subscriber)
     assert effect_times(run) == expected
     assert run.outcome().status == "good"
 
@@ -41,8 +40,8 @@ def test_retrying_one_big_job_repeats_the_parts_that_succeeded():
     assert run.outcome().status == "bad"
 
 
-def test_a_slow_service_holds_up_the_rest_of_one_big_job():
-    run = play("one-job", subscriber="email", trouble="slow")
+def test_an_outage_holds_up_the_rest_of_one_big_job():
+    run = play("one-job", subscriber="email")
     assert effect_times(run) == [[3], [3], [3]]
     assert run.outcome().status == "bad"
 

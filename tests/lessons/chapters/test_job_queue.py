@@ -28,9 +28,19 @@ def test_a_claim_hides_a_job_and_only_the_ack_removes_it():
     assert lanes == ["waiting", "leased", "leased", "leased", "done"]
 
 
-@pytest.mark.parametrize(("attempt", "status"), [("succeeds", "good"), ("fails", "good"), ("fails-permanently", "bad")])
-def test_only_a_permanent_failure_leaves_ada_without_a_receipt(attempt, status):
-    assert contents.scenario("job-queue").play(attempt=attempt).outcome().status == status
+def test_the_worker_loop_reports_a_failure_and_a_retry_finishes_the_job():
+    run = contents.scenario("job-queue").play(attempt="fails")
+    assert (len(run.end.steps(facts.RetryScheduled)), run.outcome().status) == (1, "good")
+
+
+@pytest.mark.parametrize(("job_id", "receipts"), [("order", 1), ("generated", 2)])
+def test_repeating_an_enqueue_is_safe_only_with_the_same_id(job_id, receipts):
+    assert len(contents.scenario("job-queue/duplicate-id").play(job_id=job_id).end.steps(facts.SideEffect)) == receipts
+
+
+def test_acking_first_is_not_reported_as_a_lost_job_while_the_worker_is_alive():
+    run = contents.scenario("job-queue/crash").play(take="delete", crash="none")
+    assert [run.outcome(step).status for step in ("first-ack", "last")] == ["pending", "good"]
 
 
 @pytest.mark.parametrize(("take", "status"), [("lease", "good"), ("delete", "bad")])
@@ -51,6 +61,9 @@ def test_a_solution_uses_only_buttons_that_are_on_screen(goal):
     for count in range(len(operations)):
         before = BY_HAND.play(**{**goal.solution, "ops": " ".join(operations[:count]) or "none"})
         assert {"ops": " ".join(operations[: count + 1])} in [action.changes for action in buttons(before.end)]
+    if "queue" in goal.solution:
+        actions = BY_HAND.actions(BY_HAND.play(ops=goal.solution["ops"]).end)
+        assert {"queue": goal.solution["queue"]} in [action.changes for action in actions]
 
 
 def test_acking_without_sending_loses_the_job_and_does_not_count_as_finishing_it():
@@ -61,15 +74,15 @@ def test_acking_without_sending_loses_the_job_and_does_not_count_as_finishing_it
 def test_a_worker_offers_only_what_it_can_do():
     assert labels("worker A") == []
     assert labels("worker A", ops="enqueue") == ["Claim"]
-    assert labels("worker A", ops="enqueue claim.A send.A") == ["Ack", "Fail", "Crash", "Fail permanently"]
+    assert labels("worker A", ops="enqueue claim.A send.A") == ["Ack", "Fail", "Crash"]
     assert labels("worker A", ops="enqueue claim.A crash.A") == ["Restart"]
 
 
 @pytest.mark.parametrize(("queue", "expected"), [("basic", ["Replay"]), ("hardened", ["Replay", "Discard"])])
 def test_a_dead_letter_can_be_replayed_on_both_queues(queue, expected):
-    dead = "enqueue claim.A reject.A"
-    assert labels("dead", ops=dead, queue=queue) == expected
-    assert BY_HAND.play(ops=f"{dead} replay claim.B send.B ack.B", queue=queue).outcome().status == "good"
+    dead, settings = "enqueue claim.A fail.A", {"queue": queue, "max_attempts": 1}
+    assert labels("dead", ops=dead, **settings) == expected
+    assert BY_HAND.play(ops=f"{dead} replay claim.B send.B ack.B", **settings).outcome().status == "good"
 
 
 def test_an_earlier_step_offers_only_the_way_back_to_the_last_one():
@@ -106,7 +119,7 @@ def test_every_button_does_something_and_the_counts_always_add_up(queue, seed):
         run = BY_HAND.play(queue=queue, **choose(buttons(run.end)).changes)
         jobs = run.end.state.by_name["jobs"]
         counts = [int(box.badge) for box in BY_HAND.diagram(run.end).boxes if box.badge.isdigit()]
-        assert sum(counts) == jobs.enqueued - jobs.discarded
+        assert sum(counts) == jobs.enqueued - jobs.discarded - len(jobs.done)
         assert run.end.steps(facts.Noted, topic="skipped") == []
         assert run.caption("last")
         assert run.outcome().summary

@@ -24,14 +24,14 @@ def test_a_failed_email_turns_a_paid_order_into_an_error():
     assert run.outcome().status == "bad"
 
 
-@pytest.mark.parametrize(("provider", "charges"), [("down", 2), ("up", 1)])
-def test_ada_only_pays_twice_after_an_error(provider, charges):
-    assert effects(play("pay-again", provider=provider)).count("charge") == charges
+@pytest.mark.parametrize(("outage", "charges"), [("mail", 2), ("none", 1), ("payments", 0)])
+def test_ada_pays_twice_only_if_the_request_fails_after_the_charge(outage, charges):
+    assert effects(play("pay-again", outage=outage)).count("charge") == charges
 
 
 @pytest.mark.parametrize(("name", "waited_ms"), [("inline", 2_040), ("queued", 10)])
 def test_a_slow_pdf_only_delays_the_inline_response(name, waited_ms):
-    assert responses(play(name, provider="up", pdf_ms=2_000)) == [(201, waited_ms)]
+    assert responses(play(name, outage="none", pdf_ms=2_000)) == [(201, waited_ms)]
 
 
 def test_a_queued_receipt_survives_the_outage():

@@ -102,7 +102,7 @@ def test_an_unknown_chapter_or_exercise_is_not_found(client, kind):
 @pytest.mark.parametrize(
     ("form", "is_reached"),
     [
-        ({"place": "/job-queue/by-hand?ops=enqueue+claim.A+wait.30s+claim.B"}, True),
+        ({"place": "/job-queue/by-hand?ops=enqueue+claim.A+wait.30s+claim.B&scene=the-hardened-queue"}, True),
         ({"place": "/job-queue/crash?step=last"}, False),
         ({"place": "/job-queue/by-hand?ops=enqueue"}, False),
         ({"place": "/job-queue/by-hand?ops=nonsense"}, False),
@@ -244,3 +244,9 @@ def test_imports_are_rate_limited(client, monkeypatch, limit, allowance):
     client.post(f"/progress/read/{FIRST}")
 
     assert [upload(client, FILE).status_code for _ in range(3)] == [303, 303, 429]
+
+
+def test_a_file_that_mentions_a_retired_goal_is_imported_without_it(client):
+    upload(client, {**FILE, "goals": [{"name": "given-back", "at": AT}, *FILE["goals"]]})
+
+    assert exported(client)["goals"] == FILE["goals"]
