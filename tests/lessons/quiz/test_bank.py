@@ -1,8 +1,11 @@
 from dataclasses import replace
+from urllib.parse import parse_qsl, urlsplit
 
 import pytest
 
 from lessons import quiz
+from lessons.authoring.scenes import find_scene
+from lessons.catalog import contents
 from lessons.quiz.bank import parse_question
 
 CHOICE = "Evidence: /retries\n\nWhy?\n\n### Options\n\n- [x] Yes\n- [ ] No\n  Because.\n\n### Explanation\n\nSo.\n"
@@ -33,7 +36,7 @@ def test_solution_passes_and_starter_fails(question):
         ("write-delivery-limit", 'job["attempts"] += 1\n    run(job)', 'run(job)\n    job["attempts"] += 1'),
         ("write-idempotent-consumer", "with db.transaction()", "if True"),
         ("write-idempotency-key", "refund_id", "order_id"),
-        ("write-relay", "continue", "break"),
+        ("write-relay", 'row["sent"] = True', "pass"),
         ("write-fan-out", ":{subscriber}", ""),
         ("write-version-check", "> current", "!= current"),
     ],
@@ -42,6 +45,16 @@ def test_plausible_mistake_fails(name, correct, mistake):
     question = quiz.questions()[name]
 
     assert not check(question, question.solution.replace(correct, mistake)).solved
+
+
+def test_the_evidence_for_every_question_opens_beside_the_main_path():
+    for question in quiz.questions().values():
+        url = urlsplit(question.evidence)
+        scenario = contents.scenario(url.path.removeprefix("/"))
+        settings = scenario.parse({name: value for name, value in parse_qsl(url.query) if name != "step"})
+        scene = find_scene(contents.chapter(scenario.chapter_slug).scenes, scenario.play(**vars(settings)))
+
+        assert not scene.advanced, question.name
 
 
 def test_every_variant_of_a_program_prints_a_short_answer():
