@@ -10,11 +10,11 @@ import logging
 from collections.abc import Mapping
 from typing import Any, Protocol
 
-from psycopg import Connection
+from psycopg import Connection, OperationalError
 
 from .idempotent_consumer import process_once
 from .job_queue import JobQueue
-from .outbox import add_message, relay_batch
+from .outbox import QueueUnreachable, add_message, relay_batch
 
 Order = Mapping[str, Any]
 
@@ -57,8 +57,21 @@ def checkout(db: Connection[Any], order: Order) -> None:
 
 
 def relay(db: Connection[Any], queue: JobQueue) -> int:
-    """Publish a batch of messages, and return how many."""
-    return relay_batch(db, queue.enqueue)
+    """Publish a batch of messages, and return how many.
+
+    Raises QueueUnreachable if the queue is down. Reconnect
+    and try again.
+    """
+    if not queue.db.autocommit:  # its jobs would never commit
+        raise ValueError("the queue's connection needs autocommit=True")
+
+    def publish(type: str, payload: Order, id: str) -> None:
+        try:
+            queue.enqueue(type, payload, id)
+        except OperationalError as error:  # not the message's fault
+            raise QueueUnreachable(str(error)) from error
+
+    return relay_batch(db, publish)
 
 
 def worker(db: Connection[Any], queue: JobQueue, mailer: Mailer) -> bool:

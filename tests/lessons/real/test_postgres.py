@@ -417,3 +417,25 @@ def test_checkout_credits_and_emails_once_despite_a_timeout_and_a_second_publica
     assert column(db, "SELECT points FROM loyalty") == [204]
     assert keys == ["order-1001-receipt"] * 3
     assert queue.pending == 0
+
+
+def test_checkouts_relay_blames_no_message_when_the_queue_is_down(db, job_queue, outbox, connect):
+    shop = import_module("lessons.real.postgres.checkout")
+    outbox.add_message(db, "order-paid", {})
+    queue = job_queue.JobQueue(connect())
+    queue.db.close()
+
+    with pytest.raises(outbox.QueueUnreachable):
+        shop.relay(db, queue)
+
+    assert column(db, "SELECT failures FROM outbox") == [0]
+
+
+def test_checkouts_relay_refuses_a_queue_that_would_never_commit(db, job_queue, outbox, connect):
+    shop = import_module("lessons.real.postgres.checkout")
+    outbox.add_message(db, "order-paid", {})
+
+    with pytest.raises(ValueError, match="autocommit=True"):
+        shop.relay(db, job_queue.JobQueue(connect(autocommit=False)))
+
+    assert column(db, "SELECT sent_at FROM outbox") == [None]
