@@ -5,8 +5,8 @@ on its own. Instead, checkout saves the message in the same transaction as the o
 and a relay publishes it later.
 
 This relay assumes that it is the only one running, and a message that always fails
-blocks the messages behind it. hardened_outbox.py removes both limitations, and it
-checks what this file assumes: tuple rows, and `isolation_level=None`.
+blocks the messages behind it. hardened_outbox.py removes both limitations. Open the
+connection with `isolation_level=None` and the default row factory.
 """
 
 import json

@@ -1,7 +1,8 @@
 """The lesson's production path on PostgreSQL.
 
-checkout.py shows the other modules working together. Each of those needs only psycopg
-3, so you can copy it into your own project. Run each module's SCHEMA once.
+job_queue.py, outbox.py and idempotent_consumer.py each need only psycopg 3, so you can
+copy any one of them into your own project. checkout.py shows them working together.
+Run each module's SCHEMA once.
 
 Producers can use any synchronous connection. Workers, relays and consumers need
 `autocommit=True`, and raise ValueError without it.

@@ -50,4 +50,5 @@ def process_once(
         # After an error, even a caught one, PostgreSQL turns COMMIT into ROLLBACK.
         if db.info.transaction_status == TransactionStatus.INTRANS:
             return True
+    # This line is also reached if `handle` raised psycopg.Rollback.
     raise RuntimeError(f"the handler aborted the transaction for {message_id}")

@@ -28,7 +28,7 @@ once the queue has accepted the message, and raise otherwise."""
 
 
 class QueueUnreachable(ConnectionError):
-    """Raise this from `publish` if the queue is down, so that no message is blamed."""
+    """Raise this from `publish` if the queue is down. No message loses an attempt."""
 
 
 def add_message(db: Connection[Any], type: str, payload: Mapping[str, Any]) -> int:
@@ -52,8 +52,7 @@ def relay_batch(
     again under the same IDs, so consumers must be idempotent. Raises ValueError
     without autocommit.
     """
-    if not db.autocommit:  # the block below could be a savepoint that never commits
-        raise ValueError("a relay's connection needs autocommit=True")
+    _require_autocommit(db)
     sent = []
     with db.transaction():
         # Other relays skip these rows until this transaction ends.
@@ -70,7 +69,7 @@ def relay_batch(
             try:
                 with db.transaction():  # a savepoint, in case `publish` uses `db` too
                     _require_done(db, publish(type, payload, f"outbox-{id}"))
-                    sent.append(id)
+                    sent.append(id)  # skipped if `publish` raised psycopg.Rollback
             except QueueUnreachable:
                 raise
             except Exception as error:
@@ -81,8 +80,7 @@ def relay_batch(
 
 def requeue(db: Connection[Any], id: int) -> bool:
     """Give a parked row a new set of attempts. Return False if it isn't parked."""
-    if not db.autocommit:
-        raise ValueError("a relay's connection needs autocommit=True")
+    _require_autocommit(db)
     updated = db.execute(
         """
         UPDATE outbox SET parked = false, failures = 0, try_at = now()
@@ -91,6 +89,11 @@ def requeue(db: Connection[Any], id: int) -> bool:
         (id,),
     )
     return updated.fetchone() is not None
+
+
+def _require_autocommit(db: Connection[Any]) -> None:
+    if not db.autocommit:  # our changes could join a transaction that never commits
+        raise ValueError("a relay's connection needs autocommit=True")
 
 
 def _require_done(db: Connection[Any], result: object) -> None:
