@@ -73,9 +73,10 @@ class HeadersTooLargeError(Exception):
 
 
 class Server(pywsgi.WSGIServer):
-    """A server that shares `max_connections` between its clients. When it's full, the client with the most loses one.
+    """A server that shares `max_connections` between its clients.
 
-    There is no fixed limit per client, because a whole lecture hall can share one address.
+    When it's full, each new connection closes a connection of the client that has the most. There is no fixed limit per
+    client, because a whole lecture hall can share one address.
     """
 
     def __init__(self, *args: Any, max_connections: int, **kwargs: Any) -> None:
@@ -84,7 +85,7 @@ class Server(pywsgi.WSGIServer):
         self._by_client: dict[str, list[Handler]] = {}  # Oldest first.
 
     def add(self, connection: "Handler") -> None:
-        """Count a new connection. If there is no room, drop one, preferably an idle one. It may be the new one."""
+        """Count a new connection. If there is no room, drop the largest client's oldest connection, idle ones first."""
         self._by_client.setdefault(connection.client, []).append(connection)
         self._free -= 1
         if self._free < 0:
@@ -118,7 +119,7 @@ class Handler(pywsgi.WSGIHandler):
         self._reader = RequestReader(connection.makefile("rb", buffering=0))
         super().__init__(connection, address, server, self._reader)
         self.client = network_of(address[0])
-        self.is_busy = False  # Whether it has a complete request.
+        self.is_busy = False  # True from the end of a request's headers to the end of its response.
         self._greenlet = gevent.getcurrent()
         self._has_large_headers = False
         self._is_dropped = False
@@ -213,7 +214,6 @@ def serve(app: Flask, host: str, port: int) -> int:
     server.start()
     _print_urls(app, Address(WILDCARD_TO_LOOPBACK.get(bound_ip, host), ""), network_addresses, port)
     stop.wait()
-    app.extensions["shutting_down"] = True  # Makes /readyz fail.
     _shut_down(server, force_stop)
     return 0
 

@@ -3,7 +3,7 @@
 Each run gets a new process, which is killed if its client leaves. This uses `subprocess`, because the pools that are
 built on `multiprocessing` write to blocking pipes, and a full one freezes a gevent server.
 
-Call these functions from inside a cache. A class that opens one URL then needs one worker.
+Cache the results of these functions, so that a whole class that opens the same URL needs only one worker.
 """
 
 import io
@@ -53,17 +53,12 @@ class _TooSlowForInline(BaseException):
     """Unwinds a simulation. It isn't an Exception, because simulated workers catch those."""
 
 
-def run(
-    function: Callable[..., T],
-    *args: Any,
-    try_inline: bool = True,
-    is_example: bool = False,
-    cpu_limit_s: float | None = None,
-) -> T:
+def run(function: Callable[..., T], *args: Any, try_inline: bool = True, is_example: bool = False) -> T:
     """Return the result of a deterministic function: inline if it's quick, and otherwise from a worker process.
 
     The inline call is `function(*args, checkpoint)`, and it must call `checkpoint` (with any arguments) every few
-    milliseconds. Once it has used INLINE_CPU_S, it's abandoned for `run_in_worker`, which describes the rest.
+    milliseconds. Once it has used INLINE_CPU_S, it's abandoned and `run_in_worker` calls `function(*args)` instead.
+    See that function for `is_example` and the errors.
     """
     deadline = time.thread_time() + INLINE_CPU_S
 
@@ -74,23 +69,21 @@ def run(
     if try_inline and has_request_context():
         with suppress(_TooSlowForInline):
             return function(*args, checkpoint)
-    return run_in_worker(function, *args, is_example=is_example, cpu_limit_s=cpu_limit_s)
+    return run_in_worker(function, *args, is_example=is_example)
 
 
-def run_in_worker(
-    function: Callable[..., T], *args: Any, is_example: bool = False, cpu_limit_s: float | None = None
-) -> T:
-    """Return `function(*args)` from a worker process, or raise what it raised. All of these must be picklable.
+def run_in_worker(function: Callable[..., T], *args: Any, is_example: bool = False) -> T:
+    """Return `function(*args)` from a worker process, or raise what it raised.
 
-    A run that `is_example` (one of the lesson's own) or that a class is showing never waits for a visitor's run.
-    `cpu_limit_s` defaults to the SIMULATION_CPU_S setting. Outside a request, this is a plain call with no limits.
+    The function, its arguments and its result must be picklable. The lesson's own runs (`is_example`) and the runs that
+    a class is showing never wait for a visitor's run. Outside a request, this is a plain call with no limits.
 
     Raises TooLargeError if the run exceeds a limit, TooManyRequests or ServiceUnavailable if the server is busy, and
     RequestTimeout if the client has left.
     """
     if not has_request_context():
         return function(*args)
-    cpu_limit_s = cpu_limit_s or current_app.config["SIMULATION_CPU_S"]
+    cpu_limit_s = current_app.config["SIMULATION_CPU_S"]
     call = pickle.dumps((function, args, cpu_limit_s))
     if is_example or request.blueprint in limits.CLASS_BLUEPRINTS:
         with _reserved_worker:  # Others are likely to need this run too, so it continues if its client leaves.
@@ -113,7 +106,7 @@ def run_in_worker(
 
 @contextmanager
 def _shared_worker() -> Iterator[None]:
-    """Wait for a free worker. Each client gets one at a time, so clients take turns."""
+    """Wait for a free worker. Each client gets one worker at a time, so clients take turns."""
     client = client_network(request)
     with _guard:
         if _waiting[client] >= MAX_WAITING_PER_CLIENT:
@@ -145,6 +138,7 @@ def _hold(semaphore: threading.Semaphore) -> Iterator[None]:
 
 
 def _check_request() -> None:
+    """Raise an HTTP error if the client has left, or if the request has taken MAX_REQUEST_S."""
     if has_client_left():
         raise RequestTimeout("The client closed the connection before the simulation finished.")
     if time.monotonic() - g.setdefault("arrived_at", time.monotonic()) > MAX_REQUEST_S:

@@ -87,9 +87,10 @@ def test_exception_in_a_worker_reaches_the_caller(in_request):
         workers.run_in_worker(divmod, 1, 0)
 
 
-def test_worker_stops_at_its_cpu_limit(in_request):
+def test_worker_stops_at_its_cpu_limit(app, in_request, monkeypatch):
+    monkeypatch.setitem(app.config, "SIMULATION_CPU_S", 0.05)
     with pytest.raises(workers.TooLargeError, match=r"0\.05 s"):
-        workers.run_in_worker(exec, "while True: pass", cpu_limit_s=0.05)
+        workers.run_in_worker(exec, "while True: pass")
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux limits memory")
