@@ -24,7 +24,6 @@ from webapp.playground.examples import OPENING_QUERY
 from webapp.playground.rendering import PlaygroundView, view_of
 from webapp.playground.settings_parser import parse_setup
 from webapp.runs.query import (
-    PLAYBACK_FIELDS,
     find_chapter,
     find_exercise,
     parse_comparison_query,
@@ -34,7 +33,7 @@ from webapp.runs.query import (
 from webapp.stage.comparison import ComparisonView
 from webapp.stage.svg import render_diagram
 from webapp.stage.templating import render
-from webapp.stage.view_state import ViewState, build_url
+from webapp.stage.view_state import PLAYBACK_FIELDS, ViewState, build_url
 
 MAX_URL_LENGTH = 1_000  # The handout has to fit it into a QR code.
 PLAYGROUND_STOPS = 8

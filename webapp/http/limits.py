@@ -13,10 +13,11 @@ from webapp.http.rate_limit import client_network
 
 CLASS_BLUEPRINTS = ("student", "instructor")
 # A whole class can share an address with a client that floods the server, so each kind of request has its own line.
+# The keys are blueprints or endpoints. All other requests wait in the line "pages".
 LINES = {**dict.fromkeys(CLASS_BLUEPRINTS, "class"), "static": "files", "health": "files", "playground": "playground"}
 MAX_WAITING_PER_CLIENT = 2_000  # A request keeps its place and its connection even if a proxy has given up on it.
-LONG_TURN_S = 0.02
-LONG_WAIT_S = 1.0
+LONG_TURN_S = 0.02  # After a turn this long, its line pauses so that the other lines can catch up.
+LONG_WAIT_S = 1.0  # After a wait this long, a request checks whether its client is still there.
 MAX_FORM_FIELDS = 100
 SMALL_BODY_BYTES = 16_000
 MAX_UPLOADS_PER_CLIENT = 50  # A larger body is held in memory for as long as its client takes to send it.
@@ -29,7 +30,7 @@ def install(app: Flask) -> None:
     app.config["MAX_FORM_PARTS"] = MAX_FORM_FIELDS
     app.extensions["waiting"] = Counter()
     app.extensions["uploads"] = Counter()
-    app.before_request(_start_request)
+    app.before_request(_wait_in_line)
     app.before_request(_start_upload)
     app.before_request(_limit_form_fields)
     app.teardown_request(_finish_upload)
@@ -41,14 +42,18 @@ def yield_to_others() -> None:
 
 
 def take_turn(line: Hashable) -> None:
-    """Wait for a turn, in order of arrival. Each line gets one turn per round of the event loop."""
+    """Wait behind the earlier callers in the same line, which can be any key.
+
+    A turn lasts until the caller next waits for something, so there is nothing to release. Each line gets one turn per
+    round of the event loop, so a long line barely delays a short one.
+    """
     ahead, mine = _last_in_line.get(line), Future[float]()
     _last_in_line[line] = mine
     try:
         if ahead:
             began_at = ahead.result()
             if (took_s := time.monotonic() - began_at) > LONG_TURN_S:
-                time.sleep(took_s / 4)  # A quick request needs several rounds, so leave a gap that fits them all.
+                time.sleep(took_s / 4)  # Even a quick request needs several rounds, and they must all fit in here.
         yield_to_others()
     finally:
         mine.set_result(time.monotonic())
@@ -56,8 +61,8 @@ def take_turn(line: Hashable) -> None:
             _last_in_line.pop(line, None)
 
 
-def _start_request() -> None:
-    g.arrived_at = time.monotonic()
+def _wait_in_line() -> None:
+    g.arrived_at = time.monotonic()  # `runs.workers` reads this too.
     waiting, client = current_app.extensions["waiting"], client_network(request)
     if waiting[client] >= MAX_WAITING_PER_CLIENT:
         raise TooManyRequests("Too many requests from your network are waiting. Try again soon.", retry_after=5)

@@ -23,7 +23,7 @@ FREE_STREAM_BYTES = 1_000_000  # Only what a stream sends beyond this counts aga
 CLIENT_BYTES_PER_MINUTE = 50_000_000
 MAX_PLAYING_RUNS_PER_CLIENT = 300  # An open stream keeps its run in memory, but streams of the same run share it.
 MAX_CACHED_EVENT_BYTES = 20_000_000
-PLAYBACK_FIELDS = ("step", "move", "to", "play", "pace", "layout")
+STREAM_FIELDS = ("step", "move", "to", "play", "pace", "layout")  # Streams that differ only in these play the same run.
 
 _open_streams: dict[str, Counter[Hashable]] = {}  # By client, and then by run.
 _open_streams_lock = threading.Lock()
@@ -54,7 +54,7 @@ def play(start: int, ids: Sequence[int], pace_ms: int, render_event: Callable[[i
     if last_event_id in map(str, [0, *ids]):
         start = int(last_event_id)
     client = client_network(request)
-    run = (request.path, *(field for field in request.args.items() if field[0] not in PLAYBACK_FIELDS))
+    run = (request.path, *((name, value) for name, value in request.args.items() if name not in STREAM_FIELDS))
     playing = _open_streams.get(client, Counter())
     if run not in playing and len(playing) >= MAX_PLAYING_RUNS_PER_CLIENT:
         raise TooManyRequests("Too many different runs are playing on your network. Try again soon.", retry_after=5)

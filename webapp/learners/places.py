@@ -4,7 +4,7 @@ import re
 from urllib.parse import parse_qs, parse_qsl, urlsplit
 
 from webapp.learners import curriculum
-from webapp.runs.query import VIEW_FIELDS
+from webapp.stage.view_state import VIEW_FIELDS
 
 PLACE_PATTERN = re.compile(r"/[a-z0-9][a-z0-9/-]{0,80}(\?[!-~]{0,4000})?")
 

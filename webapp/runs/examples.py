@@ -5,9 +5,9 @@ from functools import cache
 from urllib.parse import parse_qsl
 
 from lessons.simulation.recording import LESSONS
+from webapp.stage.view_state import VIEW_FIELDS
 
 URL = re.compile(r"(/[\w/-]+)\?([^\s)#]+)")
-VIEW_FIELDS = ("step", "to", "view", "play", "pace", "tab", "scene", "tried")
 
 
 def linked_settings(path: str) -> list[dict[str, str]]:

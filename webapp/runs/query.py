@@ -22,11 +22,18 @@ from webapp.http.validation import find_repeats
 from webapp.runs.cache import get_recording
 from webapp.stage.comparison import ComparedRun, ComparisonView, align
 from webapp.stage.real_comparison import RealComparisonView, align_by_event
-from webapp.stage.view_state import DEFAULT_PACE_MS, MODES, TABS, Playback, ViewState, default_tab
+from webapp.stage.view_state import (
+    DEFAULT_PACE_MS,
+    MODES,
+    PLAYBACK_FIELDS,
+    TABS,
+    VIEW_FIELDS,
+    Playback,
+    ViewState,
+    default_tab,
+)
 
 MAX_PACE_MS = 5_000
-PLAYBACK_FIELDS = ("step", "move", "to", "view", "play", "pace")
-VIEW_FIELDS = (*PLAYBACK_FIELDS, "tab", "scene", "tried")
 
 
 def find_chapter(slug: str) -> Chapter:

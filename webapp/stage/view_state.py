@@ -20,6 +20,9 @@ from lessons.simulation.recording import SourceLine
 MODES = ("page", "present", "embed", "demo")
 """A "demo" is only the diagram and its playback, as on the start page."""
 TABS = ("log", "timeline", "code", "output", "tables", "why", "settings", "none")
+PLAYBACK_FIELDS = ("step", "move", "to", "view", "play", "pace")
+VIEW_FIELDS = (*PLAYBACK_FIELDS, "tab", "scene", "tried")
+"""The query fields that choose how a run is shown. All other fields are the run's settings."""
 DEFAULT_PACE_MS = 1_400
 """The time between steps during playback."""
 STAGE_FRAGMENT = "#on-stage"

@@ -17,11 +17,11 @@ from webapp.playground.form import build_form
 from webapp.playground.rendering import PlaygroundView, render, view_of
 from webapp.playground.runs import get_fixes
 from webapp.playground.settings_parser import Setup, parse_setup, switch_preset
-from webapp.runs.query import PLAYBACK_FIELDS, parse_playback_options, parse_position
+from webapp.runs.query import parse_playback_options, parse_position
 from webapp.runs.responses import choose_template
 from webapp.stage import templating
 from webapp.stage.svg import LAYOUTS
-from webapp.stage.view_state import build_url
+from webapp.stage.view_state import PLAYBACK_FIELDS, build_url
 
 bp = Blueprint("playground", __name__, url_prefix="/playground")
 
