@@ -158,6 +158,11 @@ class RunLink:
         return urlsplit(self.url).path == "/playground"
 
     @property
+    def page_url(self) -> str:
+        """The URL to link to. Without a step, a chapter would open on its first scene, which may be another run."""
+        return self.url if self.in_playground or self.settings else f"{self.url}?step=1"
+
+    @property
     def settings(self) -> dict[str, str]:
         return dict(parse_qsl(urlsplit(self.url).query))
 

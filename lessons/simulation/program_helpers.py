@@ -23,8 +23,7 @@ from lessons.simulation.recorder import current
 from lessons.simulation.scheduler import Actor, sleep, wait, work
 
 __all__ = [
-    "crash", "interrupt", "is_running", "kill", "print", "process", "run", "run_processes", "sleep", "start", "wait",
-    "work",
+    "interrupt", "is_running", "kill", "print", "process", "run", "run_processes", "sleep", "start", "wait", "work",
 ]  # fmt: skip
 
 
@@ -43,11 +42,6 @@ def run(name: str, function: Callable[..., Any], *args: Any) -> Exit:
     with process(name):
         result = current.get().faults.run(name, function, *args)
     return result
-
-
-def crash(how: str = "") -> None:
-    """Kill the current process on the spot. `how` optionally completes the caption "Worker A crashes ..."."""
-    current.get().crash(how)
 
 
 def print(*values: object, sep: str = " ") -> None:

@@ -199,11 +199,11 @@ class Recorder:
         job, cause = self._current_job()
         self.record(facts.Noted(cause=cause, topic=topic, description=description, value=value, job=job))
 
-    def crash(self, how: str = "") -> None:
-        """Kill the current process. Raises Crash, which ends the enclosing `process` block."""
-        self._crashed(how)
+    def crash(self) -> None:
+        """Kill the current process now, as a Crash button does. Raises Crash, which ends the enclosing `process` block."""
+        self._crashed("")
         scheduler.mark_crashed()
-        raise Crash(how)
+        raise Crash
 
     def record_fault(self, fault: Fault, point: Point) -> None:
         """Record a fault as the injector causes it."""

@@ -10,7 +10,7 @@ from lessons.authoring.params import NO_CRASH
 from lessons.catalog import contents
 from lessons.simulation import facts
 
-CHAPTERS = [chapter for chapter in contents.chapters_with_stage() if "## Takeaway" in chapter.text]
+CHAPTERS = contents.chapters_with_stage()
 SCENES = [scene for chapter in CHAPTERS for scene in chapter.scenes]
 
 

@@ -3,7 +3,8 @@ import sqlite3
 import pytest
 
 from lessons.simulation import facts
-from lessons.simulation.program_helpers import crash, process
+from lessons.simulation.program_helpers import process
+from lessons.simulation.recorder import current
 
 SCHEMA = "CREATE TABLE accounts (name TEXT UNIQUE, points INT); INSERT INTO accounts VALUES ('Ada', 1), ('Bo', 2);"
 INITIAL_ROWS = (("Ada", 1), ("Bo", 2))
@@ -59,7 +60,7 @@ def test_database_rolls_back_when_its_client_crashes(with_database):
         with process("consumer"), db:
             db.execute("BEGIN")
             db.execute("UPDATE accounts SET points = 0")
-            crash("before the commit")
+            current.get().crash()
 
     recording = with_database(program)
 

@@ -6,7 +6,7 @@ import pytest
 from lessons.authoring.queue_factory import make_queue
 from lessons.reference.hardened_queue import IdConflict, Policy
 from lessons.simulation import facts, narration
-from lessons.simulation.program_helpers import crash, process
+from lessons.simulation.program_helpers import process
 
 LEASE_MS = 30
 BASIC_FACTS = {
@@ -131,7 +131,7 @@ def test_redelivery_is_traced_back_through_the_expiry_and_the_crash(play):
         queue.enqueue("task", {})
         with process("worker A"):
             queue.claim()
-            crash()
+            recorder.crash()
         recorder.clock.advance(LEASE_MS)
         queue.claim()
 

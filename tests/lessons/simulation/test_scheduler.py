@@ -2,7 +2,6 @@ import pytest
 
 from lessons.simulation import facts
 from lessons.simulation.program_helpers import (
-    crash,
     interrupt,
     kill,
     print,
@@ -13,6 +12,7 @@ from lessons.simulation.program_helpers import (
     wait,
     work,
 )
+from lessons.simulation.recorder import current
 
 
 @pytest.fixture
@@ -80,7 +80,7 @@ def test_killed_process_has_no_further_effects(run):
     assert [(step.actor, step.at_ms) for step in recording.by_kind[facts.Crashed]] == [("victim", 5)]
 
 
-@pytest.mark.parametrize("stop", [crash, lambda: kill("worker")])
+@pytest.mark.parametrize("stop", [lambda: current.get().crash(), lambda: kill("worker")])
 def test_process_that_crashes_itself_stops_and_others_continue(run, stop):
     def worker(recorder):
         yield work(1)
@@ -124,7 +124,7 @@ def test_crash_ends_a_block_and_the_next_block_restarts_the_process(play):
     def program(recorder):
         with process("worker"):
             try:
-                crash()
+                recorder.crash()
             except Exception:
                 print("caught")
         with process("worker"):

@@ -9,7 +9,7 @@ from lessons.catalog import contents
 
 BREAK_IT = "/redelivery?scene=break-this-worker"
 MAX_LINE_LENGTH = 56  # See static/css/chapter.css.
-CHAPTERS = [chapter for chapter in contents.chapters_with_stage() if "## Takeaway" in chapter.text]
+CHAPTERS = contents.chapters_with_stage()
 CRASH_SCENES = [scene for chapter in CHAPTERS for scene in chapter.scenes if scene.offers_crashes]
 
 

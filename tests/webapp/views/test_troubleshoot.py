@@ -22,6 +22,11 @@ def test_the_broken_run_shows_the_symptom_and_the_fixed_run_does_not(soup, cause
     assert [pill["data-status"] for pill in soup(cause.url).select(".sides .pill")] == ["bad", "good"]
 
 
+def test_the_link_to_a_broken_run_opens_that_run_rather_than_the_first_scene(soup):
+    link = soup("/troubleshoot/relay-publishes-twice").select_one(".run-links a")["href"]
+    assert "crash=none" not in soup(link).select_one("#stage [data-url]")["data-url"]
+
+
 def test_a_cause_without_a_run_does_not_offer_one(soup):
     page = soup("/troubleshoot/broker-lost-data").main
     assert "appendonly" in page.text
