@@ -21,6 +21,7 @@ STORIES = (
     "jobs=2&workers=1&prefetch=1&ack=start&crash_at=500ms",
     "jobs=2&duration=5s&workers=1&prefetch=1&deploy_at=1s&grace=1s&redeliveries=0",
     "workers=1&deploy_at=500ms",
+    "jobs=2&workers=1&slots=2&lease=never&effect=start&fail_first=1",
     "duration=3s&timeout=2s&effect=detached&protection=key&backoff=500ms&outage_for=100ms",
     "preset=sqs&jobs=2&workers=1&prefetch=1&timeout=1500ms&attempts=1",
     "every=1s&run_for=2s&duration=3s&workers=1&schedulers=2&tick_ids=yes&expiry=1s",
@@ -34,6 +35,7 @@ REPORTS = {
     "leases": (
         "preset=sqs&duration=45s",
         "preset=celery&delay=2h",
+        "preset=celery&every=1h&delay=90m",
         "preset=celery&ack=after&duration=2h&workers=1&prefetch=0",
         "preset=celery&ack=after&duration=20s&lease=10s",
         "preset=bullmq&duration=100m&lease=1h&heartbeat=90m",
@@ -51,6 +53,7 @@ REPORTS = {
         "preset=sidekiq&duration=1m&deploy_at=10s",
         "preset=sidekiq&duration=1m&deploy_at=10s&effect=start",
         "preset=sqs&kills_worker=yes",
+        "kills_worker=yes",
         "jobs=3&workers=1&crash_at=500ms&restart_after=never",
     ),
     "failures": (
@@ -87,6 +90,12 @@ REPORTS = {
         "name=import&jobs=40&duration=10s&b.name=email&b.jobs=1",
         "jobs=6&duration=1m&workers=1&lease=5m&expiry=150s",
         "jobs=6&workers=3&durations=random",
+        "preset=sqs&rate=2/s&ordered=yes&workers=5&run_for=30s",
+        "preset=sqs&jobs=8&duration=1m&lease=5m&ordered=yes&workers=5",
+        "preset=celery&name=long&jobs=1&duration=30m&b.name=quick&b.jobs=2",
+        "jobs=40&duration=10s&workers=1&rate_limit=6/m",
+        "rate=1/s&duration=3s&until=4m",
+        "jobs=3&start=1s&deploy_at=0s&downtime=10m",
     ),
     "products": ("preset=sqs&lease=1d&serve=strict", "preset=bullmq&timeout=1m", "preset=celery&retry=polynomial"),
 }
