@@ -139,6 +139,8 @@ class _Search:
             if _helps(self.original, run, target)
         ]
         offers = [_offer(self.original, run, target) for target, run in _rank(helpful)]
+        if any(offer.status == "good" for offer in offers):
+            unchecked = []  # A guess adds nothing to a fix that is known to be enough.
         return (*offers, *unchecked)[:MAX_OFFERS]
 
     def _with_follow_ups(self, run: Run, target: Finding) -> Iterator[Run]:

@@ -108,11 +108,12 @@ def test_fix_that_trades_a_lost_job_for_endless_crashes_is_not_offered(monkeypat
     assert Report("preset=celery&kills_worker=yes").offers == ()
 
 
-def test_fix_whose_rerun_is_too_large_comes_after_the_others_as_not_checked():
-    report = Report("jobs=10&workers=20&duration=20m&lease=10s&redeliveries=1")
+@pytest.mark.parametrize(("workers", "last_label"), [(20, "All 10 done"), (5, "Not checked")])
+def test_fix_whose_rerun_is_too_large_comes_last_and_only_if_no_other_is_enough(workers, last_label):
+    report = Report(f"jobs=10&workers={workers}&duration=20m&lease=10s&redeliveries=0")
     offers = find_fixes(report.setup, report.result, Limits(events=1_000))
     assert (offers[0].title, offers[0].is_checked) == ("Lengthen the lease to 30 min", True)
-    assert (offers[-1].title, offers[-1].label) == ("Renew the lease every 3 s", "Not checked")
+    assert offers[-1].label == last_label
 
 
 @pytest.mark.parametrize("preset", PRODUCTS)
