@@ -155,6 +155,8 @@ def render_summary(
     if show not in ("diagram", *charts.CHARTS):
         raise ValueError(f"show must be diagram or one of {', '.join(charts.CHARTS)}, got {show!r}")
     view = view_of(parse_setup(settings))
+    if view.charted is not view.result:  # Show the backlog at its worst, not after it has drained.
+        view = view.at(sum(frame.at_ms <= view.result.at_stop.at_ms for frame in view.result.steps))
     rows = _pick_key_rows(view, log_rows)
     outcome = judge_run(view.result) if judge_run else view.diagnosis
     return render("summary.html", view=view, title=title, show=show, rows=rows, outcome=outcome)

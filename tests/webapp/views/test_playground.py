@@ -286,6 +286,13 @@ def test_summary_shows_the_outcome_and_links_to_the_run(app, show):
     assert len(card.select(".log li")) == 3
 
 
+def test_summary_of_an_overloaded_run_shows_it_when_arrivals_stop(app):
+    with app.test_request_context():
+        card = BeautifulSoup(render_summary("Broken", {"rate": "3/s", "run_for": "1m"}), "html.parser")
+    assert "No more jobs arrive" in card.select(".log li")[-1].text
+    assert "2 of 2 slots busy" in card.select_one(".diagram").text
+
+
 def _texts(field):
     if options := getattr(field.kind, "options", None):
         return st.sampled_from([value for value, _ in options])
