@@ -94,6 +94,57 @@ def test_page_down_alone_teaches_the_30_minute_plan_from_start_to_report(open_pa
     expect(ada.locator(".covered a").first).to_be_visible()
 
 
+def test_a_plan_made_from_a_chapter_survives_a_restart_and_is_taught_from_another_browser(
+    open_page, server, violations
+):
+    office = open_page("/teach")
+    office.locator("#copy-redelivery").click()
+    text = office.locator("#plan")
+    text.fill("\n\n".join(text.input_value().split("\n\n")[:3]))  # The opening, a scene and the crash vote.
+    office.get_by_role("button", name="Add a question").click()
+    office.keyboard.type("Who sends the ack?")
+    expect(office.locator("#preview")).to_contain_text("Who sends the ack?")
+    office.locator("#preview").get_by_role("button", name="first-receipt").click()
+    expect(text).not_to_have_value(re.compile("first-receipt"))
+    assert violations(office) == []
+    office.get_by_role("button", name="Save").click()
+    expect(office.locator("#save-state")).to_have_text("Saved")
+    server.kill()
+    server.start()
+
+    speaker = open_page(office.url)
+    with speaker.expect_popup() as popup:
+        speaker.get_by_role("button", name="Start a class").click()
+    projector = popup.value
+    speaker.wait_for_url("**/speaker")
+    expect_phase(projector, "lobby")
+    student, answers = scan_qr_code(open_page, speaker), iter("CAB")
+    while not speaker.locator(".ending").count():
+        press(projector, "PageDown", speaker, student)
+        if screen(projector).get_attribute("data-phase") == "voting":
+            vote(student, next(answers))
+    projector.keyboard.press("PageDown")
+
+    speaker.wait_for_url("**/report")
+    expect(speaker.locator(".prompt").last).to_have_text("Who sends the ack?")
+    expect(speaker.locator(".choice.correct .count b")).to_have_text(["1", "0", "1"])
+
+
+def test_a_chapter_can_be_presented_with_the_keyboard_and_without_a_class(open_page, violations):
+    page = open_page("/redelivery")
+    page.get_by_role("link", name="Teach this chapter").click()
+    expect_phase(page, "lobby")
+    page.wait_for_load_state()
+    for key in ["PageDown"] * 5 + ["n"]:  # Presses that come faster than the screens each count.
+        page.keyboard.press(key)
+
+    expect(page.locator("#class-notes")).to_be_visible()
+    expect(page.locator("#position")).to_have_text(re.compile("^6 of"))
+    assert violations(page) == []
+    page.get_by_role("link", name="Before it can ack").click()
+    expect(page.get_by_test_id("caption")).to_contain_text("crashes")
+
+
 def test_a_blocked_pop_up_leaves_a_button_that_opens_the_projector(open_page):
     speaker = open_page("/teach")
     speaker.add_init_script("window.open = () => null")

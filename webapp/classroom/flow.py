@@ -3,6 +3,7 @@
     lobby -> showing -> ... -> showing -> wrap_up -> ended
                |  at the question:    voting -> closed (-> voting -> closed)
                |  at the answer:      results
+               |  (a crash vote that missed its goal then shows a crash that reaches it)
                |  after an activity:  working
 
 Nothing here reads a clock, a database or a run.
@@ -13,7 +14,7 @@ from dataclasses import asdict, dataclass, field, replace
 from typing import Literal
 
 from lessons.authoring.scenario import step_after
-from webapp.classroom.models import Plan
+from webapp.classroom.models import Plan, PlanItem, PollQuestion
 
 Phase = Literal["lobby", "showing", "voting", "closed", "results", "working", "wrap_up", "ended"]
 Panel = Literal["log", "code"]
@@ -28,10 +29,14 @@ MIN_TURNOUT = 0.5  # A vote that closes with a lower turnout was probably closed
 
 @dataclass(frozen=True)
 class PollProgress:
-    """A poll's closed rounds. It is `settled` once the class has moved on toward the answer."""
+    """A poll's closed rounds. It is `settled` once the class has moved on toward the answer.
+
+    `crash` is the letter of the option that a settled crash vote is playing.
+    """
 
     rounds: int = 0
     settled: bool = False
+    crash: str | None = None
 
 
 @dataclass(frozen=True)
@@ -65,6 +70,10 @@ class State:
     def is_in_item(self) -> bool:
         return self.phase not in ("lobby", "wrap_up", "ended")
 
+    def find_item(self, plan: Plan) -> PlanItem:
+        """Return the current item, with the run of the crash that it is playing, if any."""
+        return plan.items[self.item].with_crash(self.poll.crash)
+
     def to_json(self) -> str:
         """Serialize the state for storage."""
         return json.dumps(asdict(self))
@@ -89,11 +98,12 @@ class RoundSummary:
     """How the latest round of the current poll went.
 
     `turnout` is the number of votes per student present. `correct_share` is the fraction of correct votes, or None if
-    there are no votes or the question has no correct answer.
+    there are no votes or the question has no correct answer. `leader` is the letter with the most votes, if any.
     """
 
     turnout: float
     correct_share: float | None
+    leader: str | None = None
 
 
 def available_moves(plan: Plan, state: State, votes: RoundSummary, now: int, is_blank: bool = False) -> dict[str, Move]:
@@ -111,13 +121,13 @@ def available_moves(plan: Plan, state: State, votes: RoundSummary, now: int, is_
     if back := _back(plan, state, votes):
         moves["back"] = back
     if _needs_revote(plan, state, votes.correct_share):
-        moves["skip_revote"] = Move("Continue without a second vote", _leave_question(plan, state).state)
+        moves["skip_revote"] = Move("Continue without a second vote", _leave_question(plan, state, votes).state)
     if _is_at_question(plan, state) and state.poll.rounds:
         moves["reopen"] = _reopen(state)
     upcoming = moves["next"].state
     if upcoming.item > state.item and plan.items[upcoming.item].is_optional:
         moves["skip_item"] = Move("Skip the optional item", _next_item(plan, upcoming, now).state)
-    if state.phase == "showing" and plan.items[state.item].has_code:
+    if state.phase == "showing" and state.step and state.find_item(plan).has_code:
         for panel in PANELS:
             verb, shown = ("Hide", None) if state.panel == panel else ("Show", panel)
             moves[panel] = Move(f"{verb} the {panel}", replace(state, panel=shown))
@@ -132,12 +142,14 @@ def go_to_item(plan: Plan, state: State, index: int, now: int) -> State:
     return State("showing", index, step, polls=state.polls, started_at=state.started_at or now)
 
 
-def advise(state: State, votes: RoundSummary) -> str:
+def advise(plan: Plan, state: State, votes: RoundSummary) -> str:
     """Return advice for the instructor about a vote that has just closed, or an empty string."""
     if state.phase != "closed":
         return ""
     if votes.turnout < MIN_TURNOUT:
         return "Less than half of the class has voted. Press Back to reopen the vote."
+    if _is_crash_vote(plan, state):
+        return "Ask someone who chose the winning option what they expect, then play it."
     if state.round > 1 or votes.correct_share is None:
         return ""
     if votes.correct_share < SPLIT_MIN:
@@ -160,7 +172,7 @@ def _next(plan: Plan, state: State, votes: RoundSummary, now: int) -> Move:
         case "voting":
             return Move("Close the vote", _with_poll(state, "closed", rounds=state.round))
         case "results":
-            return _advance(plan, state, now)
+            return _play_correct_crash(plan, state) or _advance(plan, state, now)
         case "working":
             return Move("End the work period", replace(state, ending="work"))
         case "wrap_up":
@@ -172,8 +184,8 @@ def _next(plan: Plan, state: State, votes: RoundSummary, now: int) -> Move:
             return _reopen(state)
         if _needs_revote(plan, state, votes.correct_share):
             return Move("Open a second vote", replace(state, phase="voting"))
-        return _leave_question(plan, state)
-    question = plan.items[state.item].question
+        return _leave_question(plan, state, votes)
+    question = state.find_item(plan).question
     if question and state.step == question.shown_at and state.poll.rounds:
         return Move("Reveal the results", replace(state, phase="results"))
     return _advance(plan, state, now)
@@ -187,13 +199,13 @@ def _back(plan: Plan, state: State, votes: RoundSummary) -> Move | None:
             return _reopen(state)
         case "voting" | "closed" | "results" | "wrap_up":
             return Move("Back to the lesson", replace(state, phase="showing"))
-    item = plan.items[state.item]
+    item = state.find_item(plan)
     # After a vote, the instructor can go further back than where the item started, to explain how the run got there.
     if state.step > (item.stops[0] if state.poll.rounds else item.first_step):
         return Move("Previous step", replace(state, step=step_after(item.stops, state.step, -1)))
     if state.item == 0:
         return Move("Back to the opening screen", replace(state, phase="lobby"))
-    previous = plan.items[state.item - 1]
+    previous = replace(state, item=state.item - 1).find_item(plan)
     state = replace(state, item=state.item - 1, step=previous.last_step, panel=None)
     if previous.question and not state.poll.settled:  # The item was skipped, so don't give its answer away.
         state = replace(state, step=previous.question.asked_at)
@@ -201,29 +213,52 @@ def _back(plan: Plan, state: State, votes: RoundSummary) -> Move | None:
 
 
 def _is_at_question(plan: Plan, state: State) -> bool:
-    question = plan.items[state.item].question
+    question = state.find_item(plan).question
     return state.phase in ("showing", "closed") and question is not None and state.step == question.asked_at
 
 
 def _needs_revote(plan: Plan, state: State, correct_share: float | None) -> bool:
     after_first_round = _is_at_question(plan, state) and state.poll == PollProgress(rounds=1)
-    return after_first_round and correct_share is not None and correct_share <= SPLIT_MAX
+    is_split = correct_share is not None and correct_share <= SPLIT_MAX
+    return after_first_round and is_split and not _is_crash_vote(plan, state)  # There, watching a miss is the lesson.
+
+
+def _is_crash_vote(plan: Plan, state: State) -> bool:
+    question = plan.items[state.item].question
+    return question is not None and bool(question.crash_runs)
 
 
 def _reopen(state: State) -> Move:
     return Move("Reopen the vote", _with_poll(state, "voting", rounds=state.poll.rounds - 1))
 
 
-def _leave_question(plan: Plan, state: State) -> Move:
-    item = plan.items[state.item]
+def _leave_question(plan: Plan, state: State, votes: RoundSummary) -> Move:
+    item = state.find_item(plan)
+    if item.question and item.question.crash_runs:
+        letter = votes.leader or item.question.correct_letter or item.question.letters[0]
+        return Move(f"Play crash {letter}", _play_crash(item.question, state, letter))
     if item.question and item.question.shown_at == state.step:
         return Move("Reveal the results", _with_poll(state, "results", settled=True))
     settled = _with_poll(state, "showing", settled=True)
     return Move("See what happens", replace(settled, step=step_after(item.stops, state.step)))
 
 
+def _play_correct_crash(plan: Plan, state: State) -> Move | None:
+    question = plan.items[state.item].question
+    if not (question and state.poll.crash and question.correct_letter) or question.option(state.poll.crash).correct:
+        return None
+    letter = question.correct_letter
+    return Move(f"Play crash {letter}, which reaches the goal", _play_crash(question, state, letter))
+
+
+def _play_crash(question: PollQuestion, state: State, letter: str) -> State:
+    step = next(run.stops[0] for run in question.crash_runs if run.letter == letter)
+    poll = PollProgress(state.poll.rounds, settled=True, crash=letter)
+    return replace(state, phase="showing", step=step, polls=state.polls | {state.item: poll})
+
+
 def _advance(plan: Plan, state: State, now: int) -> Move:
-    item = plan.items[state.item]
+    item = state.find_item(plan)
     if state.step < item.last_step:
         return Move("Show the next step", replace(state, phase="showing", step=step_after(item.stops, state.step)))
     if item.is_activity:

@@ -1,7 +1,7 @@
 """Resolve the text of a lesson plan against the lesson. `plan_syntax` describes the text.
 
-`work` ends an item with a work period, and `goals` says how many of the page's goals finish it. Next visits a run's
-named steps and its last step, unless `steps` lists others or is "all".
+`work` ends an item with a work period, and `goals` or `rounds` says how many of the page's finish it. Next visits a
+run's named steps and its last step, unless `steps` lists others or is "all".
 """
 
 from collections import Counter
@@ -93,18 +93,35 @@ def review(text: str) -> Review:
     if problem := _check_outline(text, opening, blocks):
         return Review(opening, problems=[problem])
     checked = Review(opening)
-    correct_letters: Counter[str] = Counter()
     for block in blocks:
-        entry = _resolve(block, correct_letters)
+        entry = _resolve(block)
         checked.entries.append(entry)
         if entry.problem:
             checked.problems.append(entry.problem)
-        if entry.item and entry.item.question:
-            correct_letters.update(option.letter for option in entry.item.question.options if option.correct)
         if excess := _check_budget(checked.entries):
             checked.problems.append(_problem(block.line_number, excess))
             break
+    _balance_answers(checked.entries)
     return checked
+
+
+def _balance_answers(entries: list[Entry]) -> None:
+    """Spread the right answers evenly over the letters, by reordering the options of the lesson's questions.
+
+    The instructor's own options stay as they were written, and a crash vote's follow its code, so those count first.
+    """
+    used: Counter[str] = Counter()
+    movable = []
+    for entry in entries:
+        if entry.item and (question := entry.item.question):
+            if entry.block.questions or question.crash_runs:
+                used.update(question.correct_letters)
+            else:
+                movable.append((entry, entry.item, question))
+    for entry, item, question in movable:
+        balanced = poll_questions.balance(question, used)
+        used.update(balanced.correct_letters)
+        entry.item = replace(item, question=balanced)
 
 
 def _check_outline(text: str, opening: Block, blocks: list[Block]) -> params.FieldError | None:
@@ -136,14 +153,14 @@ def _check_budget(entries: list[Entry]) -> str:
     return ""
 
 
-def _resolve(block: Block, correct_letters: Counter[str]) -> Entry:
+def _resolve(block: Block) -> Entry:
     entry = Entry(block)
     try:
         entry.line = line = block.parse_line()
         entry.location = location = locations.SLIDE if line.target == "slide" else locations.resolve(line.target)
         item = _build_item(block, line, location)
-        question = _build_question(block, line, location, item, correct_letters)
-        entry.item = _add_question(item, question) if question else item
+        question = _build_question(block, line, location, item)
+        entry.item = _add_question(item, question, line) if question else item
     except InvalidItemError as error:
         entry.problem = _problem(block.line_number, f"is invalid. {error}")
     except InvalidLocationError as error:
@@ -160,15 +177,17 @@ def _build_item(block: Block, line: ItemLine, location: Location) -> PlanItem:
         raise InvalidItemError('Write a slide as "MINUTES [optional] slide", with "# Title" on the next line')
     # Students do the run themselves in a work period, so the projector doesn't play it for them first.
     stops = set() if "work" in line.flags else {*location.key_steps.values(), location.stops[-1]}
-    goals = location.goals
+    goals, rounds = location.goals, location.rounds
     for flag in line.flags:
         if flag.startswith("steps="):
             stops = _parse_steps(flag.removeprefix("steps="), location)
         elif flag.startswith("goals="):
-            goals = _parse_goals(flag.removeprefix("goals="), location)
+            goals = _take_first("goals", flag.removeprefix("goals="), location.goals)
+        elif flag.startswith("rounds="):
+            rounds = _take_first("rounds", flag.removeprefix("rounds="), location.rounds)
         elif flag not in ("work", "optional"):
             raise InvalidItemError(
-                f'Use work, optional, goals= or steps= before the URL, not "{params.truncate(flag)}"'
+                f'Use work, optional, goals=, rounds= or steps= before the URL, not "{params.truncate(flag)}"'
             )
     return PlanItem(
         title=title,
@@ -183,23 +202,24 @@ def _build_item(block: Block, line: ItemLine, location: Location) -> PlanItem:
         notes=block.notes_text,
         exercise=location.exercise,
         goals=goals,
+        rounds=rounds,
     )
 
 
-def _build_question(
-    block: Block, line: ItemLine, location: Location, item: PlanItem, correct_letters: Counter[str]
-) -> PollQuestion | None:
+def _build_question(block: Block, line: ItemLine, location: Location, item: PlanItem) -> PollQuestion | None:
     if len(block.questions) + bool(line.question) > 1:
         raise InvalidQuestionError('An item can have only one. Put "2 slide" on a line above this question')
-    if block.questions:  # The instructor's own options stay in the order that they were written in.
+    if block.questions:
         own = block.questions[0]
         return poll_questions.write_question(own.prompt, own.options, item.first_step, item.last_step)
-    if line.question:
-        return poll_questions.balance(poll_questions.find_question(line.question, location), correct_letters)
-    return None
+    return poll_questions.find_question(line.question, location) if line.question else None
 
 
-def _add_question(item: PlanItem, question: PollQuestion) -> PlanItem:
+def _add_question(item: PlanItem, question: PollQuestion, line: ItemLine) -> PlanItem:
+    if question.crash_runs:
+        if set(line.flags) - {"optional"}:
+            raise InvalidItemError("A vote on where to crash picks its own steps, so it can only be marked optional")
+        return replace(item, question=question, first_step=0, stops=(0,), html=question.html)
     stops = tuple(sorted({*item.stops, question.asked_at, question.shown_at}))
     return replace(item, question=question, stops=stops, html=item.html or question.html)
 
@@ -220,13 +240,13 @@ def _parse_steps(text: str, location: Location) -> set[int]:
     return {numbers[step] for step in text.split(",")}
 
 
-def _parse_goals(text: str, location: Location) -> tuple[str, ...]:
-    """Return the IDs of as many of a page's goals as `text` says."""
-    if not location.goals:
-        raise InvalidItemError("This page has no goals")
-    if text not in map(str, range(1, len(location.goals) + 1)):
-        raise InvalidItemError(f"goals must be a number from 1 to {len(location.goals)}")
-    return location.goals[: int(text)]
+def _take_first(flag: str, count: str, available: tuple[str, ...]) -> tuple[str, ...]:
+    """Return as many of a page's goals or rounds as a flag says."""
+    if not available:
+        raise InvalidItemError(f"This page has no {flag}")
+    if count not in map(str, range(1, len(available) + 1)):
+        raise InvalidItemError(f"{flag} must be a number from 1 to {len(available)}")
+    return available[: int(count)]
 
 
 def _problem(line_number: int, message: str) -> params.FieldError:

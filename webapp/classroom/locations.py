@@ -14,11 +14,15 @@ from lessons.authoring import params
 from lessons.authoring.diagram import Diagram
 from lessons.authoring.outcome import Outcome
 from lessons.authoring.predictions import Prediction
+from lessons.authoring.scenario import Run
+from lessons.build_it.rounds import ROUNDS
 from lessons.catalog import contents
 from webapp.classroom.models import add_step
 from webapp.classroom.plan_syntax import URL_STARTS
 from webapp.http.exceptions import NotFoundError
 from webapp.http.urls import without_root
+from webapp.http.validation import validate_query
+from webapp.playground.charts import CHARTS
 from webapp.playground.diagnosis import Diagnosis
 from webapp.playground.examples import OPENING_QUERY
 from webapp.playground.rendering import PlaygroundView, view_of
@@ -60,6 +64,8 @@ class Location:
     predictions: tuple[Prediction, ...] = ()
     exercise: str = ""
     goals: tuple[str, ...] = ()
+    rounds: tuple[str, ...] = ()
+    run: Run | None = None
 
     def url_at(self, step: int) -> str:
         """Return the URL of a step of this page's run."""
@@ -68,7 +74,10 @@ class Location:
 
 @dataclass(frozen=True)
 class Frame:
-    """One step of one run. Only the two frames of a comparison have a `title`."""
+    """One step of one run.
+
+    Only the two frames of a comparison have a `title`, and only a large playground run has `charts`.
+    """
 
     step: int
     now_ms: int
@@ -76,6 +85,7 @@ class Frame:
     outcome: Outcome | Diagnosis
     diagram: Diagram
     title: str = ""
+    charts: tuple[Diagram, ...] = ()
 
 
 SLIDE = Location("", "")
@@ -98,7 +108,8 @@ def find_frames(url: str) -> list[Frame]:
     """Return the step at `url`: one frame, or two for a comparison."""
     view = _parse_view(*_split(url))
     if isinstance(view, PlaygroundView):
-        return [Frame(view.step, view.frame.at_ms, view.row.caption, view.outcome, view.diagram)]
+        charts = () if view.result.detailed else tuple(map(view.chart, CHARTS))
+        return [Frame(view.step, view.frame.at_ms, view.row.caption, view.outcome, view.diagram, charts=charts)]
     frames = []
     for title, side in view.sides if isinstance(view, ComparisonView) else [("", view)]:
         caption, diagram = side.run.caption(side.step), side.scenario.diagram(side.moment)
@@ -146,9 +157,17 @@ def _resolve_playground(query: MultiDict[str, str]) -> Location:
     return Location(url, "A simulation", "", view.step, view.stops, {str(step): step for step in spaced})
 
 
+def _resolve_build(query: MultiDict[str, str]) -> Location:
+    validate_query({"round": tuple(str(round.number) for round in ROUNDS)}, query=query)
+    summary = "Fix a checkout until it survives the faults of each round."
+    return Location(build_url("/build", query), "Build it", summary, rounds=tuple(round.slug for round in ROUNDS))
+
+
 def _resolve(path: str, query: MultiDict[str, str]) -> Location:
     if path == "playground":
         return _resolve_playground(query)
+    if path == "build":
+        return _resolve_build(query)
     if path.startswith("practice/"):
         exercise = find_exercise(path.removeprefix("practice/"))
         return Location(f"/{path}", exercise.title, exercise.summary, exercise=exercise.slug)
@@ -156,7 +175,7 @@ def _resolve(path: str, query: MultiDict[str, str]) -> Location:
     slugs = [chapter.slug for chapter in contents.chapters_and_deep_dives()]
     if slug not in slugs:
         raise NotFoundError(
-            f'A plan can only show chapters, exercises and the playground, and "{params.truncate(slug)}" isn\'t one. '
+            f'A plan can only show chapters, exercises, /build and the playground, not "{params.truncate(slug)}". '
             f"The chapters are: {', '.join(slugs)}."
         )
     chapter = find_chapter(slug)
@@ -167,10 +186,13 @@ def _resolve(path: str, query: MultiDict[str, str]) -> Location:
     if not isinstance(view, ViewState):
         return location
     run = view.run
+    if view.scene and view.scene.goals and "scene" in query:  # A work period must lead students to these goals.
+        location = replace(location, url=build_url(view.path, {**view.run_query, "scene": view.scene.id}))
     return replace(
         location,
         key_steps=run.key_steps,
         has_code=True,
+        run=run,
         predictions=tuple(
             prediction
             for prediction in chapter.predictions

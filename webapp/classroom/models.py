@@ -5,7 +5,7 @@ building the report therefore never run a simulation.
 """
 
 import json
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from typing import Any
 
 
@@ -20,25 +20,53 @@ class PollOption:
 
 
 @dataclass(frozen=True)
+class ListingRow:
+    """A row of a crash vote's listing: either a highlighted line of code, or the `letter` of an option."""
+
+    html: str = ""
+    letter: str = ""
+
+
+@dataclass(frozen=True)
+class CrashRun:
+    """The run that is played for the option `letter` of a crash vote, and the steps that Next visits in it."""
+
+    letter: str
+    url: str
+    stops: tuple[int, ...]
+
+
+@dataclass(frozen=True)
 class PollQuestion:
     """A poll question. The poll opens at step `asked_at`, and its results are revealed at step `shown_at`.
 
-    `html` is already escaped and safe to render.
+    `html` is already escaped and safe to render. A vote on where to crash also has a `listing` and `crash_runs`. It is
+    asked at step 0, and its other steps depend on the option that is played (see `PlanItem.with_crash`).
     """
 
     html: str
     options: tuple[PollOption, ...]
     asked_at: int
     shown_at: int
+    listing: tuple[ListingRow, ...] = ()
+    crash_runs: tuple[CrashRun, ...] = ()
+
+    def option(self, letter: str) -> PollOption:
+        """Return the option with this letter. Raises KeyError if there is none."""
+        return {option.letter: option for option in self.options}[letter]
 
     @property
     def letters(self) -> tuple[str, ...]:
         return tuple(option.letter for option in self.options)
 
     @property
+    def correct_letters(self) -> tuple[str, ...]:
+        return tuple(option.letter for option in self.options if option.correct)
+
+    @property
     def correct_letter(self) -> str | None:
         """The letter of the first correct option, or None if the question has no right answer."""
-        return next((option.letter for option in self.options if option.correct), None)
+        return next(iter(self.correct_letters), None)
 
 
 @dataclass(frozen=True)
@@ -48,8 +76,8 @@ class PlanItem:
     `url` has no prefix and no step, and is empty for a slide. A run opens at `first_step`, and Next and Back move
     between its `stops`. Slides and pages have only step 0. `html` is the text of a slide or a task, already escaped.
 
-    An item with `is_activity` ends in a work period of `minutes`, in which students solve the `exercise` or reach the
-    `goals` of the page.
+    An item with `is_activity` ends in a work period of `minutes`, in which students solve the `exercise`, reach the
+    `goals` of the page, or pass the `rounds` of /build (given by their slugs).
     """
 
     title: str
@@ -65,6 +93,7 @@ class PlanItem:
     notes: str = ""
     exercise: str = ""
     goals: tuple[str, ...] = ()
+    rounds: tuple[str, ...] = ()
 
     @property
     def last_step(self) -> int:
@@ -73,6 +102,15 @@ class PlanItem:
     def url_at(self, step: int) -> str:
         """Return the URL of a step of this item, without the application's prefix."""
         return add_step(self.url, step)
+
+    def with_crash(self, letter: str | None) -> "PlanItem":
+        """Return this item as it is while it plays an option of its crash vote. None leaves it as it is."""
+        if self.question is None or letter is None:
+            return self
+        run = next(run for run in self.question.crash_runs if run.letter == letter)
+        return replace(
+            self, url=run.url, stops=(0, *run.stops), question=replace(self.question, shown_at=run.stops[-1])
+        )
 
 
 @dataclass(frozen=True)
@@ -107,6 +145,11 @@ def add_step(url: str, step: int) -> str:
 def _load_item(data: dict[str, Any]) -> PlanItem:
     if question := data["question"]:
         question["options"] = tuple(PollOption(**option) for option in question["options"])
+        # A class that was started before an upgrade lacks the newer fields.
+        question["listing"] = tuple(ListingRow(**row) for row in question.get("listing", ()))
+        runs = question.get("crash_runs", ())
+        question["crash_runs"] = tuple(CrashRun(**run | {"stops": tuple(run["stops"])}) for run in runs)
         data["question"] = PollQuestion(**question)
-    data["stops"], data["goals"] = tuple(data["stops"]), tuple(data["goals"])
+    for name in ("stops", "goals", "rounds"):
+        data[name] = tuple(data.get(name, ()))
     return PlanItem(**data)

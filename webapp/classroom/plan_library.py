@@ -1,15 +1,17 @@
 """Find the text of a plan by name, and store the plans that instructors write.
 
-A name is a built-in plan ("30-minutes"), FILE_PLAN, or the ID of a saved plan. Only the built-in plans are public.
+A name is a built-in plan ("30-minutes"), a chapter ("redelivery"), FILE_PLAN, or the ID of a saved plan. Only the
+built-in plans and the chapters are public.
 """
 
 import secrets
+from functools import cache
 
 from flask import current_app
 from werkzeug.exceptions import Forbidden, NotFound
 
-from lessons.catalog import excerpts
-from webapp.classroom import auth, service
+from lessons.catalog import contents, excerpts
+from webapp.classroom import auth, chapter_plans, service
 from webapp.classroom.lesson_plans import read_plan_file
 from webapp.classroom.repository import saved_plans
 from webapp.classroom.repository.saved_plans import SavedPlan
@@ -24,6 +26,12 @@ def read_bundled_plans() -> dict[str, str]:
     return {path.stem: read_plan_file(path) for path in sorted((excerpts.LESSONS / "plans").glob("*.txt"))}
 
 
+@cache
+def read_chapter_plans() -> dict[str, str]:
+    """Return the text of the plan for each chapter that has a stage, by slug."""
+    return {chapter.slug: chapter_plans.write_plan(chapter) for chapter in contents.chapters_with_stage()}
+
+
 def read_offered_plans() -> dict[str, str]:
     """Return the read-only plans on this browser's Teach page. The --plan file is re-read, so edits need no restart."""
     path = current_app.config["PLAN"]
@@ -32,7 +40,7 @@ def read_offered_plans() -> dict[str, str]:
 
 def read_text(name: str) -> str:
     """Return the text of any plan that this browser may read. Raises Forbidden and NotFound."""
-    plans = read_offered_plans()
+    plans = read_offered_plans() | read_chapter_plans()
     if name in plans:
         return plans[name]
     if not is_saved_id(name):

@@ -3,7 +3,7 @@
 The first line is the title. Each line that starts with a digit or a URL begins an item:
 
     MINUTES [optional] slide [QUESTION]
-    [MINUTES] [optional] [work] [goals=COUNT] [steps=STEP,STEP] URL [QUESTION]
+    [MINUTES] [optional] [work] [goals=COUNT] [rounds=COUNT] [steps=STEP,STEP] URL [QUESTION]
 
 QUESTION is the name of one of the lesson's questions. The lines below an item are:
 
@@ -20,13 +20,23 @@ from dataclasses import dataclass, field, replace
 
 import mistune
 
+from webapp.stage import highlight
+
 ITEM_SYNTAX = 'Write the minutes, then "slide" or a URL, as in "5 /redelivery"'
 DEFAULT_MINUTES = 3  # For a URL that was pasted on a line of its own.
 MAX_SCREEN_CHARACTERS = 1_000
 URL_STARTS = ("/", "http://", "https://")
 
+
+class _SlideRenderer(mistune.HTMLRenderer):
+    def block_code(self, code: str, info: str | None = None) -> str:
+        if info != "python":
+            return super().block_code(code, info)
+        return "<pre><code>{}</code></pre>\n".format("\n".join(line.html for line in highlight.of_text(code)))
+
+
 # The lesson's own renderer isn't used here, because its directives read source files.
-_render_markdown = mistune.create_markdown(escape=True, plugins=["table"])
+_render_markdown = mistune.create_markdown(renderer=_SlideRenderer(escape=True), plugins=["table"])
 
 
 class InvalidItemError(ValueError):

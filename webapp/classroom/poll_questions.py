@@ -14,6 +14,7 @@ from markupsafe import escape
 
 from lessons import quiz
 from lessons.authoring import params
+from webapp.classroom import crash_votes
 from webapp.classroom.locations import Location
 from webapp.classroom.models import PollOption, PollQuestion
 from webapp.content import markdown
@@ -33,10 +34,12 @@ class InvalidQuestionError(ValueError):
 def find_question(name: str, location: Location) -> PollQuestion:
     """Return one of the lesson's questions. Raises InvalidQuestionError.
 
-    `name` is the name of one of the run's predictions, "quiz/NAME" or "quiz/NAME/SEED".
+    `name` is the name of one of the run's predictions or crash votes, "quiz/NAME" or "quiz/NAME/SEED".
     """
     if name.startswith("quiz/"):
         return _from_quiz(name, location.step)
+    if location.run and name in crash_votes.list_prompts(location.run):
+        return crash_votes.build_vote(name, location.run)
     return _from_prediction(name, location)
 
 
@@ -64,7 +67,7 @@ def write_question(prompt: str, options: Sequence[str], first_step: int, last_st
 def balance(question: PollQuestion, used: Counter[str]) -> PollQuestion:
     """Rotate a question's options so that always voting for the same letter doesn't pay.
 
-    `used` counts how many times each letter has been correct so far in the plan. The answer goes to one of the least
+    `used` counts how many times each letter is already correct in the plan. The answer goes to one of the least
     used letters, chosen by the question's text, so a plan has the same letters every time that it's parsed.
     """
     options = [option for option in question.options if option != DONT_KNOW]
@@ -87,7 +90,7 @@ def _parse_option(line: str) -> tuple[str, bool, str]:
 def _from_prediction(name: str, location: Location) -> PollQuestion:
     predictions = {prediction.name: prediction for prediction in location.predictions}
     if name not in predictions:
-        allowed = " or ".join([*predictions, "quiz/NAME"])
+        allowed = " or ".join([*predictions, *crash_votes.list_prompts(location.run), "quiz/NAME"])
         raise InvalidQuestionError(
             f'This run has no question "{params.truncate(name)}". Use {allowed}, '
             'or write your own on a line that starts with "?"'

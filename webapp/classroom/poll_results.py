@@ -26,12 +26,17 @@ class Tally:
         """Return the votes per letter in a round."""
         return self.rounds.get(round, Counter())
 
+    def leader(self, round: int) -> str | None:
+        """Return the letter with the most votes in a round, or None without votes. The earlier letter wins a tie."""
+        counts = self.counts(round)
+        return max(sorted(counts), key=counts.__getitem__) if counts.total() else None
+
     def correct_share(self, question: PollQuestion, round: int) -> float | None:
         """Return the fraction of correct votes in a round, or None without votes or without a correct answer."""
         counts = self.counts(round)
         if question.correct_letter is None or not counts.total():
             return None
-        return sum(counts[option.letter] for option in question.options if option.correct) / counts.total()
+        return sum(counts[letter] for letter in question.correct_letters) / counts.total()
 
 
 @dataclass(frozen=True)
@@ -53,6 +58,7 @@ class PollResults:
     options: tuple[OptionResult, ...]
     voted: int
     changes: tuple[tuple[str, str, int], ...] = ()
+    is_crash_vote: bool = False
 
 
 def full_results(question: PollQuestion, tally: Tally, rounds: int) -> PollResults:
@@ -65,7 +71,7 @@ def full_results(question: PollQuestion, tally: Tally, rounds: int) -> PollResul
         for option in question.options
     )
     changes = tuple((before, after, students) for (before, after), students in tally.changes.most_common())
-    return PollResults(question.html, options, tally.counts(rounds).total(), changes)
+    return PollResults(question.html, options, tally.counts(rounds).total(), changes, bool(question.crash_runs))
 
 
 def visible_results(view: View, question: PollQuestion, state: State, tally: Tally) -> PollResults:
@@ -76,4 +82,4 @@ def visible_results(view: View, question: PollQuestion, state: State, tally: Tal
     if state.phase == "results" or (view in PRIVATE_VIEWS and state.phase != "voting"):
         return full_results(question, tally, state.round)
     options = tuple(OptionResult(option.letter, option.text, False, ()) for option in question.options)
-    return PollResults(question.html, options, tally.counts(state.round).total())
+    return PollResults(question.html, options, tally.counts(state.round).total(), (), bool(question.crash_runs))

@@ -3,20 +3,39 @@
 from webapp.classroom import flow
 from webapp.classroom.models import Plan
 
-_NO_VOTES = flow.RoundSummary(turnout=1, correct_share=None)
 
+def list_screens(plan: Plan, crash: str | None = None) -> list[flow.State]:
+    """Return the states that pressing Next leads through, from the opening screen to the closing one.
 
-def list_screens(plan: Plan) -> list[flow.State]:
-    """Return the states that pressing Next leads through, from the opening screen to the closing one."""
+    `crash` is one of the keys from `list_crashes`. Elsewhere, a crash vote plays a crash that reaches its goal.
+    """
     states = [flow.State()]
-    while states[-1].phase != "wrap_up":
-        states.append(flow.available_moves(plan, states[-1], _NO_VOTES, now=0)["next"].state)
+    while (state := states[-1]).phase != "wrap_up":
+        leader = crash[-1] if crash and crash[:-1] == str(state.item + 1) else None
+        votes = flow.RoundSummary(turnout=1, correct_share=None, leader=leader)
+        states.append(flow.available_moves(plan, state, votes, now=0)["next"].state)
     return [state for state in states if _needs_screen(plan, state)]
+
+
+def list_crashes(plan: Plan, index: int) -> dict[str, str]:
+    """Return the crashes that the presenter can pick at the item with this index, as {"3B": "B"} for the third."""
+    question = plan.items[index].question
+    return {f"{index + 1}{run.letter}": run.letter for run in question.crash_runs} if question else {}
+
+
+def find_crash(plan: Plan, crash: str) -> int:
+    """Return the number of the screen, from 1, at which a crash from `list_crashes` starts to play."""
+    playing = [f"{state.item + 1}{state.poll.crash}" for state in list_screens(plan, crash)]
+    return playing.index(crash) + 1
 
 
 def _needs_screen(plan: Plan, state: flow.State) -> bool:
     """Leave out the states that exist only to run a vote or a timer."""
-    question = plan.items[state.item].question
-    if state.phase == "results":
-        return question is not None and question.correct_letter is not None
+    item = plan.items[state.item]
+    if item.question and state.phase == "results":
+        return bool(item.question.correct_letter or item.question.crash_runs)
+    if item.question and state.phase == "showing" and not state.step:
+        return item.html != item.question.html
+    if item.is_activity and state.phase == "showing" and not state.step:
+        return False
     return state.phase != "closed" and not state.ending

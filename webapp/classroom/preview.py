@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 from flask import render_template
 from markupsafe import Markup
 
-from webapp.classroom import lesson_plans, locations
+from webapp.classroom import crash_votes, lesson_plans, locations
 from webapp.classroom.lesson_plans import Entry
 
 
@@ -28,7 +28,7 @@ def render_preview(text: str) -> Markup:
 def list_steps(entry: Entry) -> list[Choice]:
     """Return the steps after an item's opening step that have a name or that Next visits."""
     line, location = entry.line, entry.location
-    if not line or not location or not location.step:
+    if not line or not location or not location.step or line.question in crash_votes.list_prompts(location.run):
         return []
     used = set(entry.item.stops if entry.item else ())
     names = {number: str(number) for number in used} | {location.stops[-1]: "last"}
@@ -53,4 +53,8 @@ def list_questions(entry: Entry) -> list[Choice]:
         target = line.target if location.step <= prediction.asked_at else location.url_at(prediction.asked_at)
         toggled = replace(line, target=target, question="" if is_used else prediction.name)
         choices.append(Choice(prediction.name, prediction.prompt, is_used, str(toggled)))
+    for name, prompt in crash_votes.list_prompts(location.run).items():
+        is_used = line.question == name
+        flags = tuple(flag for flag in line.flags if flag == "optional")
+        choices.append(Choice(name, prompt, is_used, str(replace(line, flags=flags, question="" if is_used else name))))
     return choices

@@ -65,7 +65,7 @@ def build_presentation_context(plan: Plan, state: flow.State, panel: str | None)
 
 
 def _build_screen_context(plan: Plan, state: flow.State, view: View, tally: Tally, panel: str | None) -> dict[str, Any]:
-    item = plan.items[state.item]
+    item = state.find_item(plan)
     is_voting = state.phase in ("voting", "closed")
     in_poll = is_voting or state.phase == "results"
     shows_run = state.step > 0 and (is_voting or state.phase == "showing")
@@ -76,6 +76,8 @@ def _build_screen_context(plan: Plan, state: flow.State, view: View, tally: Tall
         "plan": plan,
         "state": state,
         "item": item,
+        "is_class_choice": state.poll.crash is not None and state.poll.crash == tally.leader(state.round),
+        "shows_listing": bool(item.question and item.question.listing) and not state.step and state.is_in_item,
         "poll": visible_results(view, item.question, state, tally) if item.question and in_poll else None,
         "stage": _render_stage(root(), url, panel, is_voting) if shows_run and view != "remote" else "",
         "caption": _describe_step(url) if shows_run and view == "remote" else "",
@@ -90,7 +92,7 @@ def _build_context(snapshot: service.Snapshot, view: View) -> dict[str, Any]:
         "moves": snapshot.moves,
         "attendance": snapshot.attendance,
         "activity": snapshot.activity,
-        "advice": flow.advise(state, snapshot.votes),
+        "advice": flow.advise(room.plan, state, snapshot.votes),
         "next_caption": _describe_next_step(snapshot) if view in PRIVATE_VIEWS else "",
         "minutes_left": minutes_left(state),
         "minutes_elapsed": (service.now() - state.started_at) // 60 if state.started_at else 0,
@@ -102,7 +104,7 @@ def _describe_next_step(snapshot: service.Snapshot) -> str:
     state, move = snapshot.room.state, snapshot.moves.get("next")
     if move is None or move.state.item != state.item or move.state.step == state.step or not state.is_in_item:
         return ""
-    return _describe_step(snapshot.room.item.url_at(move.state.step))
+    return _describe_step(move.state.find_item(snapshot.room.plan).url_at(move.state.step))
 
 
 @cached(50)

@@ -17,7 +17,7 @@ from webapp.db import Connection
 CSV_COLUMNS = (
     *("item", "title", "url", "minutes"),
     *("question", "option", "option text", "correct", "first vote", "second vote", "changed to"),
-    *("started", "progressed", "solved", "lost"),
+    *("started", "progressed", "solved", "lost", "passed each round"),
 )
 
 
@@ -51,11 +51,15 @@ def to_csv(reports: Iterable[ItemReport]) -> str:
     writer.writerow(CSV_COLUMNS)
     for report in reports:
         item_cells = [report.number, report.item.title, report.item.url_at(report.item.first_step), report.minutes]
-        counts = report.activity
-        activity_cells = [counts.started, counts.progressed, counts.solved, counts.lost] if counts else [""] * 4
+        activity_cells = _activity_cells(report.item, report.activity) if report.activity else [""] * 5
         for poll_cells in _poll_rows(report.poll) if report.poll else [[""] * 7]:
             writer.writerow(map(_escape_formula, [*item_cells, *poll_cells, *activity_cells]))
     return output.getvalue()
+
+
+def _activity_cells(item: PlanItem, counts: ActivityCounts) -> list[str | int]:
+    passed = (f"round {number}: {counts.passed.get(slug, 0)}" for number, slug in enumerate(item.rounds, start=1))
+    return [counts.started, counts.progressed, counts.solved, counts.lost, ", ".join(passed)]
 
 
 def _poll_rows(poll: PollResults) -> Iterator[list[str | int]]:

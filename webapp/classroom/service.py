@@ -13,7 +13,7 @@ from webapp.classroom.broadcast import Broadcaster
 from webapp.classroom.models import Plan, PollQuestion
 from webapp.classroom.poll_results import Tally
 from webapp.classroom.repository import activities, polls, rooms, saved_plans
-from webapp.classroom.repository.activities import ActivityCounts, Status
+from webapp.classroom.repository.activities import ActivityCounts
 from webapp.classroom.repository.rooms import Attendance, Room
 from webapp.db.extension import get_database
 from webapp.db.rate_limit import SharedRateLimit
@@ -75,7 +75,8 @@ def take_snapshot(room_id: str) -> Snapshot:
         question = room.item.question
         share = tally.correct_share(question, room.state.round) if question else None
         attendance = rooms.count_students(connection, room.id, now())
-        votes = flow.RoundSummary(tally.counts(room.state.round).total() / max(attendance.present, 1), share)
+        turnout = tally.counts(room.state.round).total() / max(attendance.present, 1)
+        votes = flow.RoundSummary(turnout, share, tally.leader(room.state.round))
         return Snapshot(
             room=room,
             attendance=attendance,
@@ -201,7 +202,7 @@ def join(room: Room, student: str, invite: str = "") -> None:
         rooms.add_student(connection, room.id, student, now())
 
 
-def check_in(room: Room, student: str, statuses: Collection[Status] = ()) -> None:
+def check_in(room: Room, student: str, statuses: Collection[str] = ()) -> None:
     """Mark a student as present, with their statuses in the current work period. Raises Forbidden unless joined."""
     with get_database().transaction(write=True) as connection:
         if not rooms.mark_present(connection, room.id, student, now()):

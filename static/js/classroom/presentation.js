@@ -22,7 +22,7 @@ async function follow(id) {
 }
 
 document.addEventListener("click", (event) => {
-  const link = event.target.closest("#screen-links a");
+  const link = event.target.closest("a[data-screen]");
   if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return;
   event.preventDefault();
   const { id } = link;

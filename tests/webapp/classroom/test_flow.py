@@ -157,7 +157,7 @@ def test_no_sequence_of_commands_passes_a_question_unasked_or_leaves_the_run(pre
 def test_advice_after_a_vote_follows_the_turnout_and_the_share_of_correct_answers(rounds, turnout, share, advice):
     state = State("closed", polls={0: flow.PollProgress(rounds)})
 
-    text = flow.advise(state, RoundSummary(turnout, share))
+    text = flow.advise(PLAN, state, RoundSummary(turnout, share))
 
     assert advice in text if advice else text == ""
 

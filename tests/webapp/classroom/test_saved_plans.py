@@ -6,6 +6,7 @@ from contextlib import closing
 import pytest
 from bs4 import BeautifulSoup
 
+from lessons.catalog import contents
 from webapp.classroom import lesson_plans, plan_library
 from webapp.classroom.repository import rooms, saved_plans
 from webapp.db import DatabaseUnavailable, migrations
@@ -158,7 +159,7 @@ def test_every_name_that_the_preview_offers_toggles_that_step_or_question(author
 
     before = offered("5 optional /redelivery")
 
-    assert {"second-receipt", "last", "receipts-after-a-crash"} <= set(before)
+    assert {"second-receipt", "last", "receipts-after-a-crash", "two-receipts"} <= set(before)
     for name, button in before.items():
         assert offered(button["data-text"])[name]["aria-pressed"] != button["aria-pressed"]
 
@@ -203,3 +204,25 @@ def test_anyone_can_present_a_built_in_plan_on_a_server_without_classes(make_app
     assert len(list(present(client, teach.select_one('a[href$="/30-minutes/present"]')["href"]))) > 20
     assert client.get("/teach/plans/30-minutes/present?screen=999").status_code == 400
     assert client.get("/teach/plans/31-minutes/present").status_code == 404
+
+
+def test_a_presenter_can_play_any_crash_point(author):
+    url = save_new(author, "Plan\n5 /redelivery two-receipts")
+    points = page(author.get(f"{url}/present?screen=2")).select("a.point")
+
+    assert len(points) == 4
+    for point in points:
+        assert f"Crash {point.b.text}:" in page(author.get(point["href"])).select_one(".run-title").text
+    assert author.get(f"{url}/present?crash=1Z").status_code == 400
+
+
+@pytest.mark.parametrize("chapter", contents.chapters_with_stage(), ids=lambda chapter: chapter.slug)
+def test_anyone_can_teach_a_chapter_with_all_of_its_scenes_and_questions(client, chapter):
+    url = page(client.get(f"/{chapter.slug}")).select_one("[data-testid=teach]")["href"]
+    shown = " ".join(screen.main.text for screen in present(client, url))
+    plan = lesson_plans.parse(plan_library.read_chapter_plans()[chapter.slug])
+    scenes = [scene for scene in chapter.scenes if not scene.advanced]
+
+    assert {scene.title for scene in scenes} <= {item.title for item in plan.items}
+    assert all(scene.prediction.prompt in shown for scene in scenes if scene.prediction)
+    assert "{{" not in plan.to_json()

@@ -409,3 +409,62 @@ def test_an_exercise_solved_in_saved_progress_counts_in_the_work_period(classroo
     student.post(f"{classroom.url}/check-in")
 
     assert 'id="solved">1<' in classroom.page("speaker")
+
+
+@pytest.mark.usefixtures("each_database")
+def test_the_instructor_sees_how_many_students_have_passed_each_round(open_class, app):
+    classroom = open_class("15 work rounds=2 /build")
+    classroom.advance_to("working")
+    for passed in ([], ["build-1"], ["build-1", "build-2", "build-3"]):
+        student = classroom.join()
+        with app.extensions["database"].transaction(write=True) as connection:
+            learner = create_learner(connection)
+            for slug in passed:
+                learner.mark_exercise_solved(slug)
+        student.set_cookie("learner", learner.token)
+        student.post(f"{classroom.url}/check-in", data={"path": "/build"})
+
+    assert [count.text for count in select(classroom.page("speaker"), "[id^=passed]")] == ["2", "1"]
+    classroom.advance_to("ended")
+    (row,) = read_report(classroom)
+    assert [row[column] for column in ("started", "solved", "passed each round")] == [
+        "3",
+        "1",
+        "round 1: 2, round 2: 1",
+    ]
+
+
+def watch_crashes(classroom):
+    """Press Next until the closing screen, and return the outcome that the projector shows for each run."""
+    outcomes = []
+    while classroom.room.state.phase != "wrap_up":
+        classroom.press()
+        room = classroom.room
+        assert room.state.phase != "voting"
+        if (room.state.phase, room.state.step) == ("showing", room.item.last_step):
+            outcomes.append(select(classroom.page("projector"), "[data-testid=outcome]")[0].text.strip())
+    return outcomes
+
+
+@pytest.mark.parametrize(("answers", "played"), [("ACC", "C"), ("BBC", "BC"), ("DA", "AC"), ("", "C")])
+def test_the_projector_plays_the_winning_crash_and_then_one_that_reaches_the_goal(open_class, answers, played):
+    classroom = open_class("5 /redelivery two-receipts")
+    classroom.advance_to("voting")
+    question = classroom.room.item.question
+    assert question.option("C").text == "Before it can ack the job"
+    for answer in answers:
+        student = classroom.join()
+        classroom.vote(student, answer)
+        assert not any(option.feedback in student.get(classroom.url).text for option in question.options)
+
+    assert watch_crashes(classroom) == [question.option(letter).feedback for letter in played]
+    assert question.option("C").feedback.startswith("2 receipts")
+
+
+def test_back_from_the_next_item_returns_to_the_crash_that_was_played(open_class):
+    classroom = open_class("5 /redelivery/ack-early where-to-crash\n1 /recap")
+    while classroom.room.state.item == 0:
+        classroom.press()
+    classroom.press("back")
+
+    assert "never sent" in select(classroom.page("projector"), "[data-testid=caption]")[0].text

@@ -1,12 +1,11 @@
 """Students' activity during a work period. Times are Unix seconds."""
 
 from collections.abc import Iterable
-from dataclasses import dataclass
-from typing import Literal
+from dataclasses import dataclass, field
 
 from webapp.db import Connection
 
-Status = Literal["started", "progressed", "solved", "lost"]
+STATUSES = ("started", "progressed", "solved", "lost")  # Any other status is the slug of a round that was passed.
 LOST_S = 180  # A student who presses "I'm lost" counts as lost for this long.
 
 
@@ -19,10 +18,12 @@ class ActivityCounts:
     solved: int = 0
     lost: int = 0
     lost_now: int = 0
+    passed: dict[str, int] = field(default_factory=dict)
+    """The number of students who have passed each round of /build, by its slug."""
 
 
 def save_statuses(
-    connection: Connection, room_id: str, item: int, student: str, statuses: Iterable[Status], now: int
+    connection: Connection, room_id: str, item: int, student: str, statuses: Iterable[str], now: int
 ) -> None:
     """Record a student's statuses. Repeating a status only updates its time."""
     connection.executemany(
@@ -39,13 +40,14 @@ def delete_statuses(connection: Connection, room_id: str, item: int) -> None:
 
 def count_statuses(connection: Connection, room_id: str, item: int, now: int) -> ActivityCounts:
     """Count the students with each status in the work period of a plan item."""
-    counts = {}
+    counts: dict[str, int] = {}
+    passed: dict[str, int] = {}
     for status, total, recent in connection.execute(
         "SELECT status, count(*), count(CASE WHEN reported_at > ? THEN 1 END) FROM activity_statuses"
         " WHERE room_id = ? AND item = ? GROUP BY status",
         (now - LOST_S, room_id, item),
     ):
-        counts[status] = total
+        (counts if status in STATUSES else passed)[status] = total
         if status == "lost":
             counts["lost_now"] = recent
-    return ActivityCounts(**counts)
+    return ActivityCounts(**counts, passed=passed)

@@ -44,7 +44,7 @@ class Room:
 
     @property
     def item(self) -> PlanItem:
-        return self.plan.items[self.state.item]
+        return self.state.find_item(self.plan)
 
     @property
     def has_ended(self) -> bool:

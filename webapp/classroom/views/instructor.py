@@ -28,13 +28,16 @@ MAX_SITE_LENGTH = 200
 
 @bp.get("/teach")
 def index() -> str:
-    plans = {name: lesson_plans.summarize(text) for name, text in plan_library.read_offered_plans().items()}
-    if not auth.may_teach():
-        return render_template("classroom/teach.html", plans=plans, may_teach=False)
-    instructor = None if auth.is_class_laptop() else auth.read_identity(auth.INSTRUCTOR_COOKIE)
-    saved = {plan.id: lesson_plans.summarize(plan.text) for plan in plan_library.list_saved(instructor)}
-    rooms = service.list_rooms(instructor)
-    return render_template("classroom/teach.html", plans=plans, may_teach=True, saved=saved, rooms=rooms)
+    context: dict[str, Any] = {
+        "plans": _summarize(plan_library.read_offered_plans()),
+        "chapter_plans": _summarize(plan_library.read_chapter_plans()),
+        "may_teach": auth.may_teach(),
+    }
+    if auth.may_teach():
+        instructor = None if auth.is_class_laptop() else auth.read_identity(auth.INSTRUCTOR_COOKIE)
+        context["saved"] = _summarize({plan.id: plan.text for plan in plan_library.list_saved(instructor)})
+        context["rooms"] = service.list_rooms(instructor)
+    return render_template("classroom/teach.html", **context)
 
 
 @bp.post("/teach/sign-in")
@@ -174,6 +177,10 @@ def _get_controlled_room(room_id: str) -> Room:
 
 def _return_url(room: Room) -> str:
     return url_for(".show", room_id=room.id, view=read_choice("view", VIEWS, default="speaker"))
+
+
+def _summarize(plans: dict[str, str]) -> dict[str, lesson_plans.Summary]:
+    return {name: lesson_plans.summarize(text) for name, text in plans.items()}
 
 
 def _links(room: Room) -> dict[str, Any]:

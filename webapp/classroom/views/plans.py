@@ -17,7 +17,7 @@ from webapp.classroom.views import _editor
 from webapp.classroom.views._forms import read_choice, read_integer, start_class
 from webapp.db import DatabaseUnavailable
 from webapp.http.exceptions import BadRequestError
-from webapp.http.urls import root
+from webapp.http.urls import link, root
 from webapp.http.validation import validate_form, validate_query
 from webapp.learners import identity
 from webapp.util.cache import cached
@@ -106,20 +106,35 @@ def download(name: str) -> Response:
 
 @bp.get("/<name>/present")
 def present(name: str) -> str | Response:
-    """Show one `screen` of a plan without a class. `panel` adds the speaker notes, the log or the code."""
-    is_saved = plan_library.is_saved_id(name)
-    exit_url = url_for(".edit", plan_id=name) if is_saved else url_for("instructor.index")
+    """Show one `screen` of a plan without a class.
+
+    `panel` adds the speaker notes, the log or the code, and `crash` picks an option of one of the crash votes.
+    """
     try:
         plan = _parse_once(root(), plan_library.read_text(name))
     except params.ValidationError:  # The editor shows the mistakes next to the text.
-        return redirect(exit_url if is_saved else url_for(".new", copy=name))
-    validate_query({"screen": (), "panel": ("notes", "log", "code")})
-    screens = presentation.list_screens(plan)
+        return redirect(_exit_url(name) if plan_library.is_saved_id(name) else url_for(".new", copy=name))
+    crashes = [key for index in range(len(plan.items)) for key in presentation.list_crashes(plan, index)]
+    validate_query({"screen": (), "panel": ("notes", "log", "code"), **({"crash": tuple(crashes)} if crashes else {})})
+    panel, crash = request.args.get("panel"), request.args.get("crash")
+    screens = presentation.list_screens(plan, crash)
     number = read_integer("screen", 1, len(screens), default="1", fields=request.args)
-    panel = request.args.get("panel")
-    context = rendering.build_presentation_context(plan, screens[number - 1], panel)
-    position = {"name": name, "number": number, "total": len(screens), "panel": panel, "exit_url": exit_url}
-    return render_template("classroom/presentation.html", **context, **position)
+    state = screens[number - 1]
+    crash_urls = {
+        letter: url_for(".present", name=name, screen=presentation.find_crash(plan, key), panel=panel, crash=key)
+        for key, letter in presentation.list_crashes(plan, state.item).items()
+    }
+    context = {"name": name, "number": number, "total": len(screens), "panel": panel, "crash": crash}
+    context |= {"crash_urls": crash_urls, "exit_url": _exit_url(name), "may_teach": auth.may_teach()}
+    return render_template(
+        "classroom/presentation.html", **rendering.build_presentation_context(plan, state, panel), **context
+    )
+
+
+def _exit_url(name: str) -> str:
+    if plan_library.is_saved_id(name):
+        return url_for(".edit", plan_id=name)
+    return link(f"/{name}" if name in plan_library.read_chapter_plans() else "/teach")
 
 
 @cached(20)

@@ -8,7 +8,6 @@ from werkzeug import Response
 from lessons.authoring import params
 from webapp.classroom import auth, rendering, service
 from webapp.classroom.models import Plan, PlanItem
-from webapp.classroom.repository.activities import Status
 from webapp.classroom.views._forms import read_flag, read_integer, respond
 from webapp.http.exceptions import BadRequestError
 from webapp.http.urls import link
@@ -83,7 +82,7 @@ def check_in(room_id: str) -> Response:
     """Mark the student as present at the page `path`, and perhaps as `lost`. Returns what the class is doing."""
     validate_form("path", "lost")
     room, is_lost = service.get_room(room_id), read_flag("lost")
-    statuses: set[Status] = set()
+    statuses: set[str] = set()
     if room.state.phase == "working":
         statuses = _work_statuses(room.item, request.form.get("path", ""))
         if is_lost:
@@ -93,21 +92,20 @@ def check_in(room_id: str) -> Response:
     return respond(url_for(".show", room_id=room.id), phase=room.state.phase, minutes_left=minutes_left)
 
 
-def _work_statuses(item: PlanItem, path: str) -> set[Status]:
+def _work_statuses(item: PlanItem, path: str) -> set[str]:
     """Return how far this browser's learner has got with an activity, according to their saved progress."""
     progress = identity.read(lambda learner: (set(learner.progress().exercises), set(learner.goals())))
     exercises, goals = progress or (set(), set())
-    statuses: set[Status] = {"started"} if path == link(urlsplit(item.url).path) else set()
-    if item.exercise in exercises or (item.goals and goals.issuperset(item.goals)):
-        statuses |= {"progressed", "solved"}
-    elif goals.intersection(item.goals):
-        statuses.add("progressed")
-    return statuses
+    statuses = {"started"} if path == link(urlsplit(item.url).path) else set()
+    wanted = {item.exercise} if item.exercise else {*item.goals, *item.rounds}
+    if done := wanted & (goals if item.goals else exercises):
+        statuses |= {"progressed", "solved"} if done == wanted else {"progressed"}
+    return statuses | done.intersection(item.rounds)
 
 
 def _prefetch_urls(plan: Plan) -> list[str]:
-    """Return the Python runtime's files if the plan has an exercise, so that browsers can fetch them in advance."""
-    if not any(item.exercise for item in plan.items):
+    """Return the Python runtime's files if students will write code, so that browsers can fetch them in advance."""
+    if not any(item.exercise or item.rounds for item in plan.items):
         return []
     assets = current_app.extensions["assets"]
     return [asset.href for name, asset in assets.items() if name.startswith("vendor/pyodide/")]

@@ -1,0 +1,127 @@
+"""Write a chapter's main path as the text of a plan, which an instructor can present as it is or copy and change.
+
+A scene becomes a run that stops at the steps that its text links to, and the text becomes the speaker notes. Questions
+and crash goals become votes, and other goals become work periods.
+"""
+
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from textwrap import dedent
+from typing import Any
+from urllib.parse import parse_qsl, urlsplit
+
+from lessons.authoring import params
+from lessons.authoring.scenes import Scene, Section
+from lessons.catalog.contents import Chapter
+from webapp.classroom import crash_votes
+from webapp.classroom.plan_syntax import MAX_SCREEN_CHARACTERS
+from webapp.content import markdown
+from webapp.runs.query import VIEW_FIELDS, get_run
+from webapp.stage.view_state import build_url
+
+SCENE_MINUTES, VOTE_MINUTES, WORK_MINUTES = 1, 3, 4
+MAX_WORK_GOALS = 4
+LINK = re.compile(r"\[([^\]]*)\]\(([^)]*)\)")
+OPENING_NOTES = "The notes are the chapter's own text. Press Next to begin."
+
+
+def write_plan(chapter: Chapter) -> str:
+    """Return the plan for a chapter that has a stage."""
+    items = [f"{chapter.title}\n> {chapter.summary}\n{OPENING_NOTES}"]
+    for section in chapter.sections:
+        if not section.advanced:
+            items += _write_scene(chapter, section) if isinstance(section, Scene) else [_write_slide(section)]
+    return "\n\n".join(items) + "\n"
+
+
+def _write_scene(chapter: Chapter, scene: Scene) -> Iterator[str]:
+    for directive, argument in markdown.DIRECTIVE.findall(scene.text):
+        if directive == "code":
+            code = f"```python\n{dedent(markdown.find_quoted(argument, chapter.folder).text)}\n```"
+            if len(code) <= MAX_SCREEN_CHARACTERS:
+                yield _write_item(f"{SCENE_MINUTES} slide", scene.title, "Read the code aloud. Its run is next.", code)
+
+    notes = _to_notes(scene.text)
+    if scene.prediction:
+        target = f"{_write_run(scene, scene.prediction.shown_at)} {scene.prediction.name}"
+        yield _write_item(f"{VOTE_MINUTES} {target}", scene.title, notes)
+    elif not scene.goals and not scene.offers_crashes:
+        yield _write_item(f"{SCENE_MINUTES} {_write_run(scene)}", scene.title, notes)
+    if scene.offers_crashes:
+        yield from _write_crash_votes(scene, notes)
+    elif scene.goals:
+        yield from _write_work_period(scene, notes)
+
+
+def _write_run(scene: Scene, last_step: int = 0) -> str:
+    """Return the `steps=` flag and the URL that play a scene's run, at least as far as `last_step`."""
+    run = get_run(scene.scenario, scene.params)
+    queries = (dict(parse_qsl(urlsplit(url).query)) for _, url in LINK.findall(scene.text) if _is_run(url, scene))
+    names = [scene.step, *(query["step"] for query in queries if "step" in query)]
+    if len(set(names)) == 1 or last_step:  # The text doesn't walk through the run, so the plan does.
+        start, end = run.step_number(scene.step), last_step or run.last
+        steps = {**run.key_steps, "last": run.last}
+        names += [name for name, number in steps.items() if start < number <= end]
+    first, *others = (name for _, name in sorted({run.step_number(name): name for name in names}.items()))
+    url = _url(scene, step=first)
+    return url if run.step_number(first) == run.last else f"steps={','.join(others or [first])} {url}"
+
+
+def _write_crash_votes(scene: Scene, notes: str) -> Iterator[str]:
+    goals = [goal for goal in scene.goals if crash_votes.is_reached_by_one_crash(goal)]
+    for goal in goals:
+        answer = f"Once the goal is reached: {goal.explanation}" if goal.explanation else ""
+        yield _write_item(f"{VOTE_MINUTES} {_url(scene)} {goal.id}", scene.title, f"{notes}\n{answer}")
+    if not goals:
+        notes = "\n".join([notes, *(goal.explanation for goal in scene.goals)])
+        yield _write_item(f"{VOTE_MINUTES} {_url(scene)} {crash_votes.ANY_FAILURE}", scene.title, notes)
+
+
+def _write_work_period(scene: Scene, notes: str) -> Iterator[str]:
+    goals = scene.goals[:MAX_WORK_GOALS]
+    task = "\n".join(f"- {goal.title}" for goal in goals) if len(goals) > 1 else goals[0].title
+    notes = "\n".join([notes, *(f"Hint: {goal.hint}" for goal in goals)])
+    line = f"{WORK_MINUTES} optional work goals={len(goals)} {_url(scene, scene=scene.id)}"
+    yield _write_item(line, scene.title, notes, task)
+    for goal in goals if not scene.scenario.interactive else ():
+        line = f"{SCENE_MINUTES} {_url(scene, goal.solution, step='last')}"
+        yield _write_item(line, f"One solution: {goal.title.rstrip('.')}", goal.explanation or goal.hint)
+
+
+def _write_slide(section: Section) -> str:
+    """Put a section's block quote on the screen, or else its first paragraph."""
+    paragraphs = _split_paragraphs(section.text) or [""]
+    shown = next((paragraph for paragraph in paragraphs if paragraph.startswith(">")), paragraphs[0])
+    screen = re.sub("^> ?", "", shown, flags=re.MULTILINE)[:MAX_SCREEN_CHARACTERS]
+    return _write_item(f"{SCENE_MINUTES} slide", section.title, _to_notes(section.text), screen)
+
+
+def _write_item(line: str, title: str, notes: str, screen: str = "") -> str:
+    # Indenting keeps a note that starts with a digit or a symbol from being read as something else.
+    note_lines = (note if note[0].isalpha() else f" {note}" for note in notes.splitlines() if note)
+    return "\n".join([line, f"# {title}", *(f"> {text}" for text in screen.splitlines()), *note_lines])
+
+
+def _url(scene: Scene, changes: Mapping[str, Any] | None = None, /, **fields: str) -> str:
+    query = params.to_query(replace(scene.params, **changes or {})) | fields
+    return build_url(
+        f"/{scene.scenario.slug}", {name: text for name, text in query.items() if (name, text) != ("step", "1")}
+    )
+
+
+def _is_run(url: str, scene: Scene) -> bool:
+    parts = urlsplit(url)
+    settings = {name: text for name, text in parse_qsl(parts.query) if name not in VIEW_FIELDS}
+    return parts.path == f"/{scene.scenario.slug}" and scene.scenario.parse(settings) == scene.params
+
+
+def _split_paragraphs(text: str) -> list[str]:
+    """Return a section's Markdown paragraphs, without its heading, directives and links."""
+    body = LINK.sub(r"\1", markdown.DIRECTIVE.sub("", text.partition("\n")[2]))
+    return [paragraph.strip() for paragraph in body.split("\n\n") if paragraph.strip()]
+
+
+def _to_notes(text: str) -> str:
+    """Return a section as plain text, without the sentences that tell a reader to press Play."""
+    return re.sub(r"[*`]|^> ?|Press Play\b[^.]*\. ?", "", "\n".join(_split_paragraphs(text)), flags=re.MULTILINE)

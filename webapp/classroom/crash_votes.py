@@ -1,0 +1,66 @@
+"""Votes on where a process should crash. The run for every option is recorded, and the class watches the winner's."""
+
+from dataclasses import replace
+from string import ascii_uppercase
+
+from markupsafe import escape
+
+from lessons.authoring import params
+from lessons.authoring.goals import Goal
+from lessons.authoring.scenario import Run
+from lessons.catalog import contents
+from lessons.simulation import facts, narration
+from webapp.classroom.models import CrashRun, ListingRow, PollOption, PollQuestion
+from webapp.runs.query import get_run, view_at
+from webapp.stage import your_turn
+from webapp.stage.view_state import build_url
+
+ANY_FAILURE = "where-to-crash"
+
+
+def list_prompts(run: Run | None) -> dict[str, str]:
+    """Return the prompt of each vote that a run offers, by name: one for each of its goals, and ANY_FAILURE."""
+    if run is None or not run.scenario.crash_points(run.params):
+        return {}
+    question = f"Where should {run.scenario.crashing_process} crash"
+    prompts = {goal.id: f"{goal.title} {question}?" for goal in _find_goals(run).values()}
+    return prompts | {ANY_FAILURE: f"{question} to make something go wrong?"}
+
+
+def build_vote(name: str, run: Run) -> PollQuestion:
+    """Return one of the votes in `list_prompts`. An option is correct if its run reaches the goal, so none may be."""
+    goal = _find_goals(run).get(name)
+    settings = replace(run.params, **goal.solution) if goal else run.params
+    listing = your_turn.crash_listing(view_at(get_run(run.scenario, settings)))
+    gaps = dict(zip(ascii_uppercase, sorted(listing.gaps, key=lambda gap: gap.after_line), strict=False))
+
+    options, crash_runs = [], []
+    for letter, gap in gaps.items():
+        crashed = get_run(run.scenario, replace(settings, crash=gap.point.name))
+        outcome = crashed.outcome()
+        is_correct = goal.is_reached(crashed.end) if goal else outcome.status == "bad"
+        options.append(PollOption(letter, narration.capitalize(gap.point.description), is_correct, outcome.label))
+        crash_runs.append(_build_crash_run(letter, crashed))
+    rows = []
+    for line in listing.lines:
+        rows.append(ListingRow(html=str(line.html)))
+        rows += [ListingRow(letter=letter) for letter, gap in gaps.items() if gap.after_line == line.number]
+    return PollQuestion(str(escape(list_prompts(run)[name])), tuple(options), 0, 0, tuple(rows), tuple(crash_runs))
+
+
+def is_reached_by_one_crash(goal: Goal) -> bool:
+    """Return whether a goal can be the subject of a vote."""
+    return "crash" in goal.solution and not goal.every_point
+
+
+def _find_goals(run: Run) -> dict[str, Goal]:
+    chapter = contents.chapter_of(run.scenario)
+    scenes = [scene for scene in chapter.scenes if scene.scenario is run.scenario] if chapter else []
+    return {goal.id: goal for scene in scenes for goal in scene.goals if is_reached_by_one_crash(goal)}
+
+
+def _build_crash_run(letter: str, run: Run) -> CrashRun:
+    """The class already knows the code, so the run starts at the crash."""
+    crash = run.end.steps(facts.Crashed)[0].number
+    stops = {crash, run.last, *(step for step in run.key_steps.values() if step > crash)}
+    return CrashRun(letter, build_url(f"/{run.scenario.slug}", params.to_query(run.params)), tuple(sorted(stops)))
