@@ -172,3 +172,11 @@ def test_a_clicker_steps_through_the_presenter_view(open_page):
 )
 def test_the_stage_has_no_accessibility_violations(open_page, violations, url, scheme):
     assert violations(open_page(url, color_scheme=scheme, reduced_motion="reduce")) == []
+
+
+def test_a_small_embed_keeps_its_diagram_readable(open_page):
+    page = open_page("/outbox?view=embed&step=last", viewport={"width": 720, "height": 480})
+    title = page.locator(".diagram svg:visible .title").first
+
+    assert title.evaluate("text => parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a") >= 10
+    expect(page.get_by_test_id("play")).to_be_in_viewport()
