@@ -23,6 +23,7 @@ from webapp.stage.view_state import build_url
 SCENE_MINUTES, VOTE_MINUTES, WORK_MINUTES = 1, 3, 4
 MAX_WORK_GOALS = 4
 LINK = re.compile(r"\[([^\]]*)\]\(([^)]*)\)")
+PAGE_CONTROLS = re.compile("Press Play|play on|(?:under|below) the diagram|as you read")
 OPENING_NOTES = "The notes are the chapter's own text. Press Next to begin."
 
 
@@ -59,7 +60,7 @@ def _write_run(scene: Scene, last_step: int = 0) -> str:
     run = get_run(scene.scenario, scene.params)
     queries = (dict(parse_qsl(urlsplit(url).query)) for _, url in LINK.findall(scene.text) if _is_run(url, scene))
     names = [scene.step, *(query["step"] for query in queries if "step" in query)]
-    if len(set(names)) == 1 or last_step:  # The text doesn't walk through the run, so the plan does.
+    if len(set(names)) == 1:  # The text doesn't walk through the run, so the plan does.
         start, end = run.step_number(scene.step), last_step or run.last
         steps = {**run.key_steps, "last": run.last}
         names += [name for name, number in steps.items() if start < number <= end]
@@ -123,5 +124,12 @@ def _split_paragraphs(text: str) -> list[str]:
 
 
 def _to_notes(text: str) -> str:
-    """Return a section as plain text, without the sentences that tell a reader to press Play."""
-    return re.sub(r"[*`]|^> ?|Press Play\b[^.]*\. ?", "", "\n".join(_split_paragraphs(text)), flags=re.MULTILINE)
+    """Return a section as plain text, without the sentences about controls that the projector doesn't have."""
+    notes = []
+    for line in "\n".join(_split_paragraphs(text)).splitlines():
+        plain = re.sub(r"[*`]|^> ?", "", line)
+        if plain.startswith("|"):  # A table's row, or the rule below its heading.
+            plain = "; ".join(cell.strip() for cell in plain.split("|") if cell.strip(" -:"))
+        sentences = re.split(r"(?<=[.?]) (?=[A-Z])", plain)
+        notes.append(" ".join(sentence for sentence in sentences if not PAGE_CONTROLS.search(sentence)))
+    return "\n".join(notes)

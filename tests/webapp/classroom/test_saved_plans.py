@@ -1,6 +1,7 @@
 """Writing, saving and presenting plans over HTTP."""
 
 import io
+import re
 from contextlib import closing
 
 import pytest
@@ -216,7 +217,9 @@ def test_a_presenter_can_play_any_crash_point(author):
     assert author.get(f"{url}/present?crash=1Z").status_code == 400
 
 
-@pytest.mark.parametrize("chapter", contents.chapters_with_stage(), ids=lambda chapter: chapter.slug)
+@pytest.mark.parametrize(
+    "chapter", [chapter for chapter in contents.chapters() if chapter.scenes], ids=lambda chapter: chapter.slug
+)
 def test_anyone_can_teach_a_chapter_with_all_of_its_scenes_and_questions(client, chapter):
     url = page(client.get(f"/{chapter.slug}")).select_one("[data-testid=teach]")["href"]
     shown = " ".join(screen.main.text for screen in present(client, url))
@@ -225,4 +228,4 @@ def test_anyone_can_teach_a_chapter_with_all_of_its_scenes_and_questions(client,
 
     assert {scene.title for scene in scenes} <= {item.title for item in plan.items}
     assert all(scene.prediction.prompt in shown for scene in scenes if scene.prediction)
-    assert "{{" not in plan.to_json()
+    assert not re.search(r"{{|\]\(|Press Play|below the diagram", " ".join(item.notes for item in plan.items))
