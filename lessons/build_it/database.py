@@ -243,8 +243,10 @@ class Cursor:
 
 @lru_cache(256)
 def parse(sql: str) -> Statement:
-    """Classify a statement by its first word."""
+    """Classify a statement by its first word. Raises ProgrammingError if it creates a temporary table."""
     text = COMMENT.sub(" ", sql)
+    if re.match(r"\s*CREATE\s+TEMP", text, re.IGNORECASE):  # It would outlive its connection here.
+        raise sqlite3.ProgrammingError("the check doesn't support temporary tables")
     words = re.findall(r"\w+", text.lower()) or [""]
     keyword = {"end": "commit"}.get(words[0], words[0])
     if keyword == "rollback" and "to" in words:

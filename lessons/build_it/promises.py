@@ -52,7 +52,7 @@ def _check_queue(trial: Trial) -> Iterator[Breach]:
         yield Breach("drains", "the work never ends", "the same work kept coming back", is_excess=True)
     for job in trial.queue.jobs.values():
         fate = f"was delivered {times(job.attempts)} and never acked" if job.attempts else "was never claimed"
-        yield Breach("drains", f"{plural(trial.queue.pending, 'job')} left in the queue", f"{job.id} {fate}")
+        yield Breach("drains", f"{plural(trial.queue.pending, 'job')} left in the queue", f'the job "{job.id}" {fate}')
 
 
 def _check_points(trial: Trial) -> Iterator[Breach]:
@@ -100,4 +100,4 @@ def _check_dead_letters(trial: Trial) -> Iterator[Breach]:
     # The dead-letter queue is a fair place for the job of an order that was never saved.
     if trial.queue.dead and all(order["order_id"] in trial.saved for order in trial.placed):
         label = plural(len(trial.queue.dead), "dead letter")
-        yield Breach("drains", label, f"{trial.queue.dead[0].id} ended up in the dead-letter queue")
+        yield Breach("drains", label, f'the job "{trial.queue.dead[0].id}" ended up in the dead-letter queue')

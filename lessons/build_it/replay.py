@@ -13,7 +13,7 @@ from lessons.build_it.trial import CUSTOMERS, ORDERS, Injected, Schedule, Trial
 from lessons.simulation import facts, scheduler
 from lessons.simulation.database_observer import DATABASE, VERBS, WRITE
 from lessons.simulation.facts import RowChange
-from lessons.simulation.faults import SQL_TABLE
+from lessons.simulation.faults import SQL_ACTIONS, SQL_TABLE
 from lessons.simulation.narration import capitalize
 from lessons.simulation.recorder import Recorder, record
 from lessons.simulation.recording import Recording
@@ -183,7 +183,7 @@ class RecordedTrial(Trial):
 
     def _describe_write(self, fact: facts.RowsWritten, before: Rows, is_plain: bool) -> str | None:
         if not fact.rows and not fact.count:
-            return f"tries to {fact.verb} {'into ' if fact.verb == 'insert' else ''}{fact.table}, but no row changes"
+            return f"tries to {SQL_ACTIONS[fact.verb].format(fact.table)}, but no row changes"
         if len(fact.rows) == 1:
             table, row_id, row = fact.rows[0]
             old = before.get((table, row_id))

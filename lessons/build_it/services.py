@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Any, Protocol
 
 from lessons.reference.job_queue import JobQueue
-from lessons.simulation.faults import method_call
+from lessons.simulation.faults import Call, method_call
 
 QUEUE, MAILER = "the queue", "the mailer"
 ENQUEUE, SEND_RECEIPT = method_call("enqueue", QUEUE), method_call("send_receipt", MAILER)
@@ -15,7 +15,7 @@ ENQUEUE, SEND_RECEIPT = method_call("enqueue", QUEUE), method_call("send_receipt
 class Host(Protocol):
     """What the services need from the run that they are part of."""
 
-    def call(self, call: Any, function: Callable[[], Any]) -> Any: ...
+    def call(self, call: Call, function: Callable[[], Any]) -> Any: ...
     def note_activity(self) -> None: ...
     def send_receipt(self, order_id: object, email: str, key: str | None) -> None: ...
 
@@ -54,6 +54,11 @@ class Queue:
     def fail(self, token: str, error: object = "failed", permanent: bool = False) -> str:
         """Schedule a retry, or move the job to the dead-letter queue."""
         return self._call("fail", _require_token(token), str(error), permanent)
+
+    @property
+    def pending(self) -> int:
+        """The number of jobs that are waiting, delayed or leased."""
+        return self._host.call(method_call("count_jobs", QUEUE), lambda: self._queue.pending)
 
     def _call(self, method: str, *args: Any) -> Any:
         def call_queue() -> Any:

@@ -6,6 +6,7 @@ import sys
 from collections import Counter
 from collections.abc import Callable
 from contextlib import closing
+from functools import cache
 from types import ModuleType
 from typing import Any, NamedTuple
 
@@ -37,7 +38,7 @@ LEASE_MS = 30_000
 QUEUE_OPTIONS = QueueOptions(max_attempts=5, visibility_ms=LEASE_MS, backoff=lambda attempt: LEASE_MS)
 EPOCH_S = 1_767_225_600  # What `time.time()` returns at the start of a run: January 1, 2026.
 LONG_WAIT_MS = 3_600_000
-MAX_WAITS = 8  # Enough for a job to use up its attempts after two faults.
+MAX_WAITS = 10  # Enough for a job to use up its attempts after two faults.
 MAX_TURNS_PER_ORDER = 16
 MAX_QUIET_TURNS = 4
 MAX_CALLS = 200
@@ -123,8 +124,7 @@ class Trial:
 
     def _set_up(self) -> None:
         sqlite = self.database.sqlite
-        sqlite.executescript(shop.SCHEMA)
-        sqlite.executemany("INSERT INTO loyalty VALUES (?, 0)", [(id,) for id in CUSTOMERS])
+        sqlite.deserialize(_empty_shop())
         module = self._modules["checkout"] = self.program.load(self)
         if not self.schedule.faults:
             self.program.validate(module)
@@ -149,16 +149,16 @@ class Trial:
 
     def _settle(self) -> None:
         """Run the relay and the worker, and wait for leases and retries, until nothing is left to do."""
-        has_waited_long = False
+        activity_at_long_wait = None
         for _ in range(MAX_WAITS):
             if self.is_restless or not self._take_turns("relay", "worker"):
                 self.is_restless = True
                 return
             if self.queue.pending:
                 self.clock.advance(LEASE_MS)
-            elif self._has_read_clock and not has_waited_long:  # The code may have timeouts of its own.
-                self.clock.advance(LONG_WAIT_MS)
-                has_waited_long = True
+            elif self._has_read_clock and self._activity != activity_at_long_wait:
+                self.clock.advance(LONG_WAIT_MS)  # The code may have timeouts of its own.
+                activity_at_long_wait = self._activity
             else:
                 return
 
@@ -198,10 +198,12 @@ class Trial:
             function = getattr(self._modules[name], role)
             exit = self.injector.run(name, lambda: function(db, Queue(self, self.queue), *args))
             has_returned = not exit.crashed_at
-        except (Exception, SystemExit) as error:
-            self._handle_exception(name, error)
+        except (CodeError, KeyboardInterrupt):
+            raise
         except _StillLocked:
             self.on_exception(name, CodeError(f"OperationalError: {LOCKED}", self.lines.get(name)))
+        except BaseException as error:
+            self._handle_exception(name, error)
         finally:
             self._running.pop()
             self._calls, self._iterations = outer_counts
@@ -245,6 +247,9 @@ class Trial:
             self._place_order()
             if ROLE_OF[fault.process] == "relay":  # A second relay would hide the new row from the first.
                 roles.remove("relay")
+        if self.database.writer and "relay" in roles:  # It can't mark anything, so it would publish without end.
+            self._start("relay")
+            roles.remove("relay")
         self._take_turns(*roles)
 
     def _read_balances(self) -> dict[int, Any]:
@@ -286,6 +291,8 @@ class Trial:
                 "The `except` on line {line} caught the simulated crash, so the check stopped the process there. "
                 "Nothing can catch a real crash. Write `except Exception` to catch only errors."
             )
+            raise error
+        if isinstance(error, KeyboardInterrupt):
             raise error
         if isinstance(error, NameError):
             self.error = self.error or describe_error(error)
@@ -341,6 +348,15 @@ class Trial:
     def on_exception(self, name: str, error: CodeError) -> None: ...
     def on_fault(self, injected: Injected) -> None: ...
     def on_resume(self, injected: Injected) -> None: ...
+
+
+@cache
+def _empty_shop() -> bytes:
+    """Return the database that every run starts from. Copying it is much faster than creating the tables."""
+    with closing(sqlite3.connect(":memory:", isolation_level=None)) as sqlite:
+        sqlite.executescript(shop.SCHEMA)
+        sqlite.executemany("INSERT INTO loyalty VALUES (?, 0)", [(id,) for id in CUSTOMERS])
+        return sqlite.serialize()
 
 
 def _is_bug(error: BaseException) -> bool:

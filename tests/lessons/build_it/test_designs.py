@@ -289,6 +289,22 @@ CORRECT = {
                 mark_sent(db, id)
                 queue.enqueue(type, order, f"outbox-{id}")
     """) + worker("credit(db, order, job.id); mailer.send_receipt(order, job.id); queue.ack(job.token)"),
+    "outbox, with a shortcut inside the transaction": checkout("""
+        with transaction(db):
+            save_order(db, order)
+            add_to_outbox(db, "paid", order)
+            queue.enqueue("paid", order)
+    """) + worker("""
+        if is_saved(db, order):
+            credit(db, order)
+            email(mailer, order)
+        queue.ack(job.token)
+    """),
+    "sweeper for an idle queue": checkout("save_order(db, order); queue.enqueue('paid', order)") + relay("""
+        if not queue.pending:
+            for order in orders(db, "CAST(order_id AS TEXT) NOT IN (SELECT * FROM processed_messages)"):
+                queue.enqueue("paid", order)
+    """) + worker("email(mailer, order); credit(db, order); queue.ack(job.token)"),
     "points in checkout, receipt by outbox": checkout("""
         with db:
             db.execute("BEGIN")
