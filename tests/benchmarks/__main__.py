@@ -4,13 +4,14 @@ import argparse
 import os
 import platform
 
-from tests.benchmarks import attacks, classes, hardened_queue, pages, playground, streams
+from tests.benchmarks import attacks, classes, explorer, hardened_queue, pages, playground, streams
 from tests.benchmarks.harness import TABLE_HEADER
 from tests.benchmarks.servers import raise_open_file_limit
 
 BENCHMARKS = {
     "queue": hardened_queue.run,
     "playground": playground.run,
+    "explorer": explorer.run,
     "streams": streams.run,
     "class": classes.run,
     "pages": pages.run,

@@ -9,7 +9,8 @@ from selenium.webdriver.common.by import By
 from selenium.webdriver.support import expected_conditions
 from selenium.webdriver.support.wait import WebDriverWait
 
-from lessons.catalog import exercises
+from lessons.build_it.rounds import ROUNDS
+from lessons.catalog import excerpts, exercises
 
 
 @pytest.fixture
@@ -54,3 +55,18 @@ def test_learner_steps_crashes_answers_and_solves_an_exercise(firefox, server):
     find(firefox, "[data-run]").click()
     find(firefox, "[data-outcome], [data-python=failed]", PYTHON_TIMEOUT_MS)
     assert find(firefox, "#passed").is_displayed(), find(firefox, "[data-status]").text
+
+
+@pytest.mark.slow
+def test_learner_fails_and_then_passes_every_round_of_build_it(firefox, server):
+    firefox.get(f"{server.url}/healthz")
+    for round in ROUNDS:
+        for version, status in ((round.start, "failed"), (round.solution, "passed")):
+            draft = ("queue-lab:build-it/checkout.py", excerpts.read_source(f"build_it/versions/{version}.py"))
+            firefox.execute_script("localStorage.setItem(...arguments)", *draft)
+            firefox.get(f"{server.url}/build?round={round.number}")
+            find(firefox, ".code-editor")
+            find(firefox, "[data-run]").click()
+            find(firefox, "[data-outcome], [data-python=failed]", PYTHON_TIMEOUT_MS)
+            assert find(firefox, "#result").get_attribute("data-status") == status
+            find(firefox, "#stage .diagram svg")
