@@ -16,10 +16,13 @@ from lessons.build_it.trial import ORDERS, ROLE_OF, Schedule, Trial
 from lessons.simulation import scheduler
 from lessons.simulation.faults import Fault, FaultKind
 
-WORKLOADS = (Schedule(1), Schedule(2), Schedule(2, together=True))
-"""The runs that faults are added to."""
-BUSY_DAY = Schedule(len(ORDERS), together=True)
-"""A run with a second customer and a repeated amount, which is only tried without faults."""
+WORKLOADS = {
+    Schedule(1): 2,
+    Schedule(2): 2,
+    Schedule(2, together=True): 1,  # With two faults, a race brings the orders together.
+    Schedule(len(ORDERS), together=True): 0,  # This adds a second customer and a repeated amount.
+}
+"""The runs that faults are added to, and the most faults that each one gets."""
 
 Progress = Callable[[int, int, int], object]
 """Takes the number of faults being tried, and how many of those schedules are done and how many there are."""
@@ -37,7 +40,7 @@ class Search:
 def explore(program: Program, round: Round, on_progress: Progress) -> Search:
     """Search for a schedule in which the program breaks a promise or makes a mistake."""
     search = Search()
-    schedules = [*WORKLOADS, BUSY_DAY]
+    schedules = list(WORKLOADS)
     for fault_count in range(round.max_faults + 1):
         search.counts.append(0)
         longer: list[Schedule] = []
@@ -49,7 +52,7 @@ def explore(program: Program, round: Round, on_progress: Progress) -> Search:
             if trial.error or find_breach(trial, round):
                 search.failure = trial
                 return search
-            if fault_count < round.max_faults and schedule != BUSY_DAY:
+            if fault_count < min(round.max_faults, WORKLOADS[schedule._replace(faults=())]):
                 longer += (schedule._replace(faults=(*schedule.faults, fault)) for fault in _next_faults(trial, round))
         schedules = sorted(longer, key=lambda schedule: _rank(schedule, round))
     return search

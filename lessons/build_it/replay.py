@@ -2,18 +2,19 @@
 
 import io
 import sqlite3
+from collections.abc import Callable
 from contextlib import redirect_stderr, redirect_stdout
 from typing import Any
 
 from lessons.build_it import shop
 from lessons.build_it.database import LOCKED, Statement
-from lessons.build_it.program import CodeError, Program
+from lessons.build_it.program import CodeError, Program, current_line
 from lessons.build_it.rounds import Round
 from lessons.build_it.trial import CUSTOMERS, ORDERS, Injected, Schedule, Trial
 from lessons.simulation import facts, scheduler
 from lessons.simulation.database_observer import DATABASE, VERBS, WRITE
 from lessons.simulation.facts import RowChange
-from lessons.simulation.faults import SQL_ACTIONS, SQL_TABLE
+from lessons.simulation.faults import SQL_ACTIONS, SQL_TABLE, Call
 from lessons.simulation.narration import capitalize
 from lessons.simulation.recorder import Recorder, record
 from lessons.simulation.recording import Recording
@@ -59,6 +60,8 @@ class RecordedTrial(Trial):
         recorder.watch(self.queue)
         self.captions: dict[int, str] = {}
         """Captions that replace the standard ones, by step."""
+        self.step_lines: dict[int, int | None] = {}
+        """The line of the learner's code that made each step happen."""
         self.fault_steps: list[int] = []
         self.pauses: list[tuple[str, range]] = []
         """Each stalled or overtaken process, and the steps during which it is paused."""
@@ -67,6 +70,16 @@ class RecordedTrial(Trial):
         self._row_ids: dict[tuple[object, ...], int] = {}
         self._paused_at: dict[str, int] = {}
         self._has_lock = False
+
+    def call(self, call: Call, function: Callable[[], Any]) -> Any:
+        def call_and_note_line() -> Any:
+            first = len(self.recorder.steps) + 1
+            try:
+                return function()
+            finally:
+                self.step_lines |= dict.fromkeys(range(first, len(self.recorder.steps) + 1), current_line())
+
+        return super().call(call, call_and_note_line)
 
     def on_start(self) -> None:
         rows = self._find_changes()

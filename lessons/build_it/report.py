@@ -3,7 +3,7 @@
 import io
 import random
 from contextlib import redirect_stderr, redirect_stdout
-from dataclasses import dataclass, field, fields, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any, Literal, NamedTuple
 
@@ -67,10 +67,12 @@ class Report:
     notes: list[str] = field(default_factory=list)
     run: Run | None = None
     """The failing run or, after a pass, a run without faults. Its key step "fault" is just before the first fault."""
+    step_lines: dict[int, int | None] = field(default_factory=dict)
+    """The line of the learner's code that made each step of the run happen."""
 
     def to_json(self) -> dict[str, Any]:
         """Return everything but the run, as JSON-ready data."""
-        data = {field.name: getattr(self, field.name) for field in fields(self) if field.name != "run"}
+        data = {name: value for name, value in vars(self).items() if name not in ("run", "step_lines")}
         return data | {"marks": [mark._asdict() for mark in self.marks], "hint": self.hint and self.hint._asdict()}
 
 
@@ -99,7 +101,8 @@ def check(source: str, round: Round, on_progress: Progress = lambda faults, done
         return replace(_report_error(round, CodeError(UNREPEATABLE)), headline="The check can't repeat a failure.")
     else:
         report = _report_failure(round, trial)
-    return replace(report, schedules=search.counts, run=_make_run(trial, recording, round) if recording else None)
+    run = _make_run(trial, recording, round) if recording else None
+    return replace(report, schedules=search.counts, run=run, step_lines=trial.step_lines)
 
 
 def _verdict(trial: Trial, round: Round) -> object:
@@ -128,6 +131,8 @@ def _report_failure(round: Round, trial: Trial) -> Report:
     marks = [mark for injected in trial.injected if (mark := _mark(trial.program, injected))]
     faults = [{**injected.fault._asdict(), "line": injected.line} for injected in trial.injected]
     causes = [_describe_fault(trial.program, injected) for injected in trial.injected]
+    if len(causes) == 2 and causes[0] == causes[1]:
+        causes[1], marks[1:] = "the same thing happened again", [mark._replace(label="And again") for mark in marks[1:]]
     notes = list(trial.notes.values())
     exceptions = [*trial.raised, *trial.swallowed]
 
@@ -204,7 +209,8 @@ def _outcome(trial: RecordedTrial, breach: Breach | None, moment: Moment) -> Out
     effects = [*moment.steps(facts.RowsWritten, table="loyalty"), *moment.steps(facts.SideEffect)]
     evidence = (*effects, *(moment.recording.steps[number - 1] for number in trial.fault_steps))
     if trial.error:
-        return Outcome("bad", "Error", f"The run stops with an error. {trial.error.message}", evidence)
+        where = f" on line {trial.error.line}" if trial.error.line else ""
+        return Outcome("bad", "Error", f"An error{where} stops the run.", evidence)
     if breach:
         return Outcome("bad", capitalize(breach.label), f"{capitalize(breach.clause)}.", evidence)
     return Outcome("good", "Promises kept", "This run kept every promise.", evidence)

@@ -1,9 +1,9 @@
-"""Record the README's animation from a real run. Run it with `nox -s animation`."""
+"""Record the README's animation and screenshot from real runs. Run it with `nox -s animation`."""
 
 import io
 import shutil
 
-from browser_helpers import ROOT, Server
+from browser_helpers import DESKTOP, ROOT, Server, run_code
 from PIL import Image
 from playwright.sync_api import expect, sync_playwright
 
@@ -11,6 +11,7 @@ from lessons.catalog import contents
 
 SCENARIO = "redelivery"
 TARGET = ROOT / "docs" / "images" / "redelivery.gif"
+SCREENSHOT = TARGET.with_name("build-it.png")
 FRAME_MS, LAST_FRAME_MS = 1_500, 4_000
 
 
@@ -24,6 +25,11 @@ def main() -> None:
             expect(page.get_by_test_id("position")).to_contain_text(f"Step {step} ")
             page.evaluate("document.fonts.ready")
             frames.append(Image.open(io.BytesIO(page.screenshot())).convert("RGB"))
+
+        page = browser.new_page(viewport=DESKTOP, reduced_motion="reduce")
+        page.goto(f"{server.url}/build?round=1")
+        run_code(page)
+        page.screenshot(path=SCREENSHOT)
     durations = [FRAME_MS] * (len(frames) - 1) + [LAST_FRAME_MS]
     frames[0].save(TARGET, save_all=True, append_images=frames[1:], duration=durations, loop=0, optimize=True)
 

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from lessons.authoring.scenario import Run
+from webapp.stage import highlight
 from webapp.stage.edited_run import parse_view
 from webapp.stage.templating import render
 from webapp.stage.view_state import ViewState
@@ -11,24 +12,26 @@ from webapp.stage.view_state import ViewState
 
 @dataclass(frozen=True, kw_only=True)
 class BuildView(ViewState):
-    """A view whose links stay on the same round."""
+    """A view whose links stay on the same round. `own_lines` has the learner's running line for each step."""
 
     round: int
+    own_lines: Mapping[int, highlight.Line]
 
     @property
     def run_query(self) -> Mapping[str, str]:
         return {"round": str(self.round)}
 
 
-@dataclass(frozen=True)
 class CheckedRun:
-    """The run that a check of a round ended with. `root` is the path prefix that the app is served under."""
+    """The run that the check of a round ended with."""
 
-    run: Run
-    round: int
-    root: str
+    def __init__(self, run: Run, round: int, source: str, step_lines: Mapping[int, int | None], root: str) -> None:
+        """`step_lines` maps steps to lines of `source`, and `root` is the path prefix that the app is served under."""
+        self.run, self._round, self._root = run, round, root
+        lines = {line.number: line for line in highlight.of_text(source)}
+        self._own_lines = {step: lines[line] for step, line in step_lines.items() if line in lines}
 
     def render(self, query: str) -> str:
         """Return the stage's HTML for a query string such as "step=fault&play=1"."""
-        view = parse_view(BuildView, self.run, query, root=self.root, round=self.round)
+        view = parse_view(BuildView, self.run, query, root=self._root, round=self._round, own_lines=self._own_lines)
         return render("stage.html", view=view, editing=True)

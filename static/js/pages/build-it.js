@@ -29,6 +29,7 @@ const workbench = new Workbench(page, {
 function createJob(texts) {
   stopPlayback();
   byId("result").hidden = true;
+  byId("view-run").inert = true; // The worker is about to forget that run.
   return { source: texts[FILE], round, root: document.documentElement.dataset.root };
 }
 
@@ -41,6 +42,7 @@ function onProgress([faults, done, total]) {
 
 async function showResult({ verdict: report, steps, summary }, job) {
   byId("searching").hidden = true;
+  byId("view-run").inert = false;
   viewButton("run").hidden = !steps;
   if (!steps && !byId("view-run").hidden) showView("guide");
   if (!report) return summary;
@@ -58,8 +60,9 @@ async function showResult({ verdict: report, steps, summary }, job) {
     if (report.status !== "passed") showView("run");
   }
   byId("result").scrollIntoView({ block: "nearest" });
-  byId("result").focus({ preventScroll: true });
-  return report.status === "passed" ? `Round ${round} passed.` : "Change the code and try again.";
+  return { passed: `Round ${round} passed.`, failed: "The check found a failure.", error: "Your code has an error." }[
+    report.status
+  ];
 }
 
 function showReport({ status, headline, story, promise, notes, hint }, steps) {

@@ -164,7 +164,8 @@ def _check_round(job: dict, on_progress):
             on_progress(*counts)
 
     report = check(job["source"], ROUNDS[job["round"] - 1], report_progress)
-    return report.to_json(), report.run and CheckedRun(report.run, job["round"], job["root"])
+    run = report.run and CheckedRun(report.run, job["round"], job["source"], report.step_lines, job["root"])
+    return report.to_json(), run
 
 
 def _describe_error(error: BaseException, changed_files: list[str]) -> dict:

@@ -24,6 +24,18 @@ def test_story_of_each_start(round, snapshot):
     assert "".join(report_lines(report, is_last=True)) == snapshot
 
 
+def test_steps_point_to_the_lines_that_made_them_even_inside_a_stall():
+    source = read_source("build_it/versions/check_then_act.py")
+
+    report = check(source, ROUNDS[3])
+
+    lines = {
+        report.run.caption(step): source.splitlines()[line - 1].strip() for step, line in report.step_lines.items()
+    }
+    assert lines["Worker B changes Ada's balance from 0 to 204."] == "add_points(db, order)"
+    assert lines["Worker B acks job-1, and the queue deletes it."] == "queue.ack(job.token)"
+
+
 def test_crash_before_a_commit_is_marked_at_the_end_of_the_block():
     source = NAIVE.replace("    queue.enqueue(", "        queue.enqueue(")
 
