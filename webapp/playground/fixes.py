@@ -405,7 +405,8 @@ def _limit_rate(case: Case) -> Fix | None:
         return None
     lasts_ms = job_type.jobs * limit.period_ms // limit.events
     rate, prefix = FIELDS["rate"].kind.format(limit), case.prefix(job_type)
-    changes = {"jobs": "0", "rate": rate, "until": duration_to_text(job_type.start_ms + lasts_ms)}
+    until = duration_to_text(job_type.start_ms + lasts_ms)
+    changes = {"jobs": "0", "rate": rate, "arrivals": "even", "until": until}
     return Fix(
         f"Limit the rate to {rate} on your side",
         {prefix + name: text for name, text in changes.items()} | {"run_for": ""},

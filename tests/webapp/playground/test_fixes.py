@@ -99,6 +99,11 @@ def test_first_fix_makes_the_run_green(query):
     assert Report(query).offers[0].status == "good"
 
 
+def test_rate_limiter_is_tried_on_the_same_number_of_jobs():
+    offers = Report("jobs=30&arrivals=random&rate_limit=1/s").offers
+    assert [offer.label for offer in offers if "Limit the rate" in offer.title] == ["All 30 done"]
+
+
 def test_idempotency_key_comes_last():
     assert Report("every=1h&schedulers=2").changes[-1] == {"protection": "key"}
 
