@@ -235,7 +235,8 @@ def _reopen(state: State) -> Move:
 def _leave_question(plan: Plan, state: State, votes: RoundSummary) -> Move:
     item = state.find_item(plan)
     if item.question and item.question.crash_runs:
-        letter = votes.leader or item.question.correct_letter or item.question.letters[0]
+        most_eventful = max(item.question.crash_runs, key=lambda run: len(run.stops))
+        letter = votes.leader or item.question.correct_letter or most_eventful.letter
         return Move(f"Play crash {letter}", _play_crash(item.question, state, letter))
     if item.question and item.question.shown_at == state.step:
         return Move("Reveal the results", _with_poll(state, "results", settled=True))
