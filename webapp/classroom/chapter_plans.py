@@ -17,8 +17,8 @@ from lessons.catalog.contents import Chapter
 from webapp.classroom import crash_votes
 from webapp.classroom.plan_syntax import MAX_SCREEN_CHARACTERS
 from webapp.content import markdown
-from webapp.runs.query import VIEW_FIELDS, get_run
-from webapp.stage.view_state import build_url
+from webapp.runs.query import get_run
+from webapp.stage.view_state import VIEW_FIELDS, build_url
 
 SCENE_MINUTES, VOTE_MINUTES, WORK_MINUTES = 1, 3, 4
 MAX_WORK_GOALS = 4
