@@ -200,7 +200,7 @@ class Recorder:
         self.record(facts.Noted(cause=cause, topic=topic, description=description, value=value, job=job))
 
     def crash(self) -> None:
-        """Kill the current process now, as a Crash button does. Raises Crash, which ends the enclosing `process` block."""
+        """Kill the current process now, for a Crash button. Raises Crash, which ends its `process` block."""
         self._crashed("")
         scheduler.mark_crashed()
         raise Crash
