@@ -46,7 +46,10 @@ logger = logging.getLogger(__name__)
 
 class Mailer(Protocol):
     def send_receipt(self, order: Order, idempotency_key: str) -> object:
-        """Send the email, unless the provider has seen the key."""
+        """Send the email, unless the provider has seen the key.
+
+        This can't be async: the job is acked when it returns.
+        """
 
 
 def checkout(db: Connection[Any], order: Order) -> None:

@@ -30,6 +30,8 @@ CREATE TABLE jobs (
 );
 CREATE INDEX jobs_ready ON jobs (run_at) WHERE NOT dead;
 """
+# With *, adding a column to the table would break every running worker.
+COLUMNS = "id, type, payload, run_at, attempts, token, last_error, dead"
 
 
 @dataclass(frozen=True)
@@ -67,9 +69,9 @@ class JobQueue:
     ) -> str | None:
         """Add a job and return its ID, or None if that ID is already in the table."""
         job = self._fetch(
-            """
+            f"""
             INSERT INTO jobs (id, type, payload, run_at) VALUES (%s, %s, %s, %s)
-            ON CONFLICT (id) DO NOTHING RETURNING *
+            ON CONFLICT (id) DO NOTHING RETURNING {COLUMNS}
             """,
             id or str(uuid4()),
             type,
@@ -91,7 +93,8 @@ class JobQueue:
     def ack(self, token: UUID | None) -> Literal["done", "lost"]:
         """Delete a finished job. Return "lost" if the token is no longer current."""
         with self._transaction():
-            job = self._fetch("DELETE FROM jobs WHERE token = %s RETURNING *", token)
+            query = f"DELETE FROM jobs WHERE token = %s RETURNING {COLUMNS}"
+            job = self._fetch(query, token)
         return "done" if job else "lost"
 
     def renew(self, token: UUID | None) -> bool:
@@ -100,7 +103,7 @@ class JobQueue:
         A heartbeat thread needs a JobQueue with its own connection.
         """
         with self._transaction():
-            query = "UPDATE jobs SET run_at = %s WHERE token = %s RETURNING *"
+            query = f"UPDATE jobs SET run_at = %s WHERE token = %s RETURNING {COLUMNS}"
             return self._fetch(query, self._after(self.lease_ms), token) is not None
 
     def fail(
@@ -109,7 +112,8 @@ class JobQueue:
         """Schedule a retry, or dead-letter the job if retrying is pointless."""
         error = _storable(error)
         with self._transaction():
-            job = self._fetch("SELECT * FROM jobs WHERE token = %s FOR UPDATE", token)
+            query = f"SELECT {COLUMNS} FROM jobs WHERE token = %s FOR UPDATE"
+            job = self._fetch(query, token)
             if job is None:
                 return "lost"
             if permanent or job.attempts >= self.max_attempts:
@@ -127,9 +131,9 @@ class JobQueue:
     def replay(self, id: str) -> bool:
         """Give a dead job a new set of attempts. Return False if it isn't dead."""
         with self._transaction():
-            query = """
+            query = f"""
                 UPDATE jobs SET dead = false, attempts = 0, run_at = %s
-                WHERE id = %s AND dead RETURNING *
+                WHERE id = %s AND dead RETURNING {COLUMNS}
             """
             return self._fetch(query, self._now(), id) is not None
 
@@ -141,14 +145,14 @@ class JobQueue:
     @property
     def dead(self) -> list[Job]:
         """List the dead-letter queue. Monitor it: nothing else reads these jobs."""
-        jobs = self.db.cursor(row_factory=class_row(Job))
-        return jobs.execute("SELECT * FROM jobs WHERE dead ORDER BY run_at").fetchall()
+        query = f"SELECT {COLUMNS} FROM jobs WHERE dead ORDER BY run_at"
+        return self.db.cursor(row_factory=class_row(Job)).execute(query).fetchall()
 
     def _lock_next_job(self) -> Job | None:
         # SKIP LOCKED passes over a row that another worker is claiming right now.
         return self._fetch(
-            """
-            SELECT * FROM jobs WHERE NOT dead AND run_at <= %s
+            f"""
+            SELECT {COLUMNS} FROM jobs WHERE NOT dead AND run_at <= %s
             ORDER BY run_at LIMIT 1
             FOR UPDATE SKIP LOCKED
             """,
@@ -158,9 +162,9 @@ class JobQueue:
     def _lease(self, job: Job) -> Job | None:
         # The attempt is counted before the work starts, so a crash counts too.
         return self._fetch(
-            """
+            f"""
             UPDATE jobs SET attempts = attempts + 1, token = %s, run_at = %s
-            WHERE id = %s RETURNING *
+            WHERE id = %s RETURNING {COLUMNS}
             """,
             uuid4(),
             self._after(self.lease_ms),

@@ -1,5 +1,6 @@
 """A transactional outbox on PostgreSQL, with a relay that you can run in parallel."""
 
+import json
 from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Mapping
 from typing import Any
 
@@ -24,7 +25,10 @@ CREATE INDEX outbox_unsent ON outbox (id) WHERE sent_at IS NULL AND NOT parked;
 
 Publish = Callable[[str, dict[str, Any], str], object]
 """Takes a message's type, payload and ID, like a queue's `enqueue`. It must return only
-once the queue has accepted the message, and raise otherwise."""
+once the queue has accepted the message, and raise otherwise.
+
+An ID is unique only within this table. If several outboxes feed one queue or consumer,
+add a prefix for each, or their messages will be dropped as duplicates."""
 
 
 class QueueUnreachable(ConnectionError):
@@ -58,18 +62,21 @@ def relay_batch(
         # Other relays skip these rows until this transaction ends.
         rows = db.cursor(row_factory=tuple_row).execute(
             """
-            SELECT id, type, payload FROM outbox
+            SELECT id, type, payload::text FROM outbox
             WHERE sent_at IS NULL AND NOT parked AND try_at <= now()
             ORDER BY id LIMIT %s
             FOR UPDATE SKIP LOCKED
             """,
             (batch_size,),
         )
-        for id, type, payload in rows:
+        for id, type, text in rows:
             try:
+                payload = json.loads(text)  # here, so that it can fail only this row
                 with db.transaction():  # a savepoint, in case `publish` uses `db` too
                     _require_done(db, publish(type, payload, f"outbox-{id}"))
-                    sent.append(id)  # skipped if `publish` raised psycopg.Rollback
+                    sent.append(id)
+                if id not in sent:  # the block swallows psycopg.Rollback
+                    raise RuntimeError("publish rolled back")
             except QueueUnreachable:
                 raise
             except Exception as error:

@@ -226,6 +226,18 @@ def test_without_autocommit_a_producer_works_and_everything_else_refuses(job_que
     assert outbox.relay_batch(db, print) == 1
 
 
+def test_queue_keeps_working_after_a_migration_adds_a_column(queue, db):
+    db.execute("ALTER TABLE jobs ADD COLUMN created_at timestamptz DEFAULT now()")
+
+    id = queue.enqueue("send-receipt", {})
+    token = queue.claim().token
+    assert queue.renew(token)
+    assert queue.fail(token, "no such address", permanent=True) == "dead"
+    assert [job.id for job in queue.dead] == [id]
+    assert queue.replay(id)
+    assert queue.ack(queue.claim().token) == "done"
+
+
 def test_enqueue_rolls_back_with_the_callers_transaction(queue, db):
     with db.transaction(force_rollback=True):
         queue.enqueue("send-receipt", {})
@@ -292,6 +304,20 @@ def test_database_error_in_publish_fails_only_that_row(outbox, db, swallowed):
     def publish(type, payload, id):
         with suppress(Exception) if swallowed else nullcontext():
             db.execute("SELECT 1 / %s", (payload["by"],))
+
+    assert outbox.relay_batch(db, publish) == 1
+    assert column(db, "SELECT failures FROM outbox WHERE sent_at IS NULL") == [1]
+
+
+@pytest.mark.parametrize("payload", ['{"roll_back": true}', '{"too_long_for_python": 1e5000}'])
+def test_row_that_is_rolled_back_or_unreadable_counts_as_a_failure(outbox, db, payload):
+    import psycopg
+
+    db.execute("INSERT INTO outbox (type, payload) VALUES ('bad', %s), ('good', '{}')", (payload,))
+
+    def publish(type, payload, id):
+        if payload.get("roll_back"):
+            raise psycopg.Rollback
 
     assert outbox.relay_batch(db, publish) == 1
     assert column(db, "SELECT failures FROM outbox WHERE sent_at IS NULL") == [1]
