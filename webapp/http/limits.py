@@ -61,8 +61,8 @@ def take_turn(line: Hashable) -> None:
             _last_in_line.pop(line, None)
 
 
-def _wait_in_line() -> None:
-    g.arrived_at = time.monotonic()  # `runs.workers` reads this too.
+def take_request_turn() -> None:
+    """Wait for a turn in the current request's line. Raises TooManyRequests if its client has too many waiting."""
     waiting, client = current_app.extensions["waiting"], client_network(request)
     if waiting[client] >= MAX_WAITING_PER_CLIENT:
         raise TooManyRequests("Too many requests from your network are waiting. Try again soon.", retry_after=5)
@@ -73,6 +73,11 @@ def _wait_in_line() -> None:
         waiting[client] -= 1
         if not waiting[client]:
             waiting.pop(client, None)
+
+
+def _wait_in_line() -> None:
+    g.arrived_at = time.monotonic()  # `runs.workers` reads this too.
+    take_request_turn()
     if request.method == "GET" and time.monotonic() - g.arrived_at > LONG_WAIT_S and has_client_left():
         raise RequestTimeout("The client closed the connection while its request was waiting.")
 

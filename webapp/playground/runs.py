@@ -39,7 +39,11 @@ def get_result(settings: Settings) -> Result:
     return result
 
 
-@cached(MAX_CACHED_FRAMES, size=lambda run: len(run.steps) + len(run.samples) if isinstance(run, Result) else 1)
+@cached(
+    MAX_CACHED_FRAMES,
+    size=lambda run: len(run.steps) + len(run.samples) if isinstance(run, Result) else 1,
+    check=workers.check_waiting_request,
+)
 def _simulate(settings: Settings) -> Result | params.FieldError:
     """Return a result, or why the run is too large. That is cached too, since it takes the longest to find out."""
     is_small = settings.expected_jobs() <= MAX_INLINE_JOBS
@@ -53,7 +57,7 @@ def _simulate(settings: Settings) -> Result | params.FieldError:
         )
 
 
-@cached(MAX_CACHED_ADVICE, key=lambda setup: tuple(setup.query.items()))
+@cached(MAX_CACHED_ADVICE, key=lambda setup: tuple(setup.query.items()), check=workers.check_waiting_request)
 def get_fixes(setup: Setup) -> tuple[Offer, ...]:
     """Return the fixes for a run. Those that can't be tried within the server's limits are marked as not checked.
 
@@ -62,25 +66,28 @@ def get_fixes(setup: Setup) -> tuple[Offer, ...]:
     result, settings = get_result(setup.settings), setup.settings
     limits = Limits(MAX_EVENTS, RERUN_SHARE * current_app.config["SIMULATION_CPU_S"])
     is_small = settings.expected_jobs() <= MAX_INLINE_JOBS
+    # Endless queries describe an example's run, and each has its own fixes. Only ours may use the reserved worker.
+    is_ours = any(setup.query == example.query for example in _examples())
     try:
-        return workers.run(find_fixes, setup, result, limits, try_inline=is_small, is_example=is_example(settings))
+        return workers.run(find_fixes, setup, result, limits, try_inline=is_small, is_example=is_ours)
     except workers.TooLargeError:
         return find_fixes(setup, result, Limits(cpu_s=0))
 
 
 def is_example(settings: Settings) -> bool:
     """Return whether the lesson itself offers or links to this run."""
-    return settings in _example_settings()
+    return any(settings == example.settings for example in _examples())
 
 
 @cache
-def _example_settings() -> set[Settings]:
+def _examples() -> list[Setup]:
     queries = (
         *(example.settings for example in EXAMPLES.values()),
+        *({**example.settings, "example": name} for name, example in EXAMPLES.items()),
         *CHAPTER_SETTINGS.values(),
         *linked_settings("/playground"),
     )
-    return {parse_setup(query).settings for query in queries}
+    return [parse_setup(query) for query in queries]
 
 
 def _too_many_jobs(settings: Settings, jobs: int) -> params.FieldError:

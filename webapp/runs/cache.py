@@ -36,7 +36,7 @@ class RecordingCache:
         self._recent = OrderedDict[Hashable, Recording]()
         self._in_memory = weakref.WeakValueDictionary[Hashable, Recording]()
         self._guard = threading.Lock()
-        self._recording = KeyedLock()
+        self._recording = KeyedLock(workers.check_waiting_request)
 
     def get(self, key: Hashable, record: Callable[[], Recording]) -> Recording:
         """Return the recording for `key`, calling `record` if it isn't in memory. Concurrent callers share one call.

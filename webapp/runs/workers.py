@@ -3,7 +3,8 @@
 Each run gets a new process, which is killed if its client leaves. This uses `subprocess`, because the pools that are
 built on `multiprocessing` write to blocking pipes, and a full one freezes a gevent server.
 
-Cache the results of these functions, so that a whole class that opens the same URL needs only one worker.
+Cache the results of these functions, so that a whole class that opens the same URL needs only one worker. Give
+the cache `check_waiting_request`, or abandoned requests for that URL can pile up until they hold every connection.
 """
 
 import io
@@ -20,7 +21,7 @@ from typing import Any, TypeVar
 from weakref import WeakValueDictionary
 
 from flask import current_app, g, has_request_context, request
-from werkzeug.exceptions import RequestTimeout, ServiceUnavailable, TooManyRequests
+from werkzeug.exceptions import HTTPException, RequestTimeout, ServiceUnavailable, TooManyRequests
 
 from webapp.http import limits
 from webapp.http.connection import has_client_left
@@ -85,12 +86,16 @@ def run_in_worker(function: Callable[..., T], *args: Any, is_example: bool = Fal
         return function(*args)
     cpu_limit_s = current_app.config["SIMULATION_CPU_S"]
     call = pickle.dumps((function, args, cpu_limit_s))
-    if is_example or request.blueprint in limits.CLASS_BLUEPRINTS:
-        with _reserved_worker:  # Others are likely to need this run too, so it continues if its client leaves.
-            status, output = _run_process(call, check=lambda: None)
-    else:
-        with _shared_worker():
-            status, output = _run_process(call, check=_check_request)
+    try:
+        if is_example or request.blueprint in limits.CLASS_BLUEPRINTS:
+            with _reserved_worker:  # Others are likely to need this run too, so it continues if its client leaves.
+                status, output = _run_process(call, check=lambda: None)
+        else:
+            with _shared_worker():
+                status, output = _run_process(call, check=_check_request)
+    except OSError as cause:  # The machine is out of memory or processes, or the worker died while reading the call.
+        current_app.logger.warning("A worker process couldn't start: %s", cause)
+        raise _busy() from cause
 
     if status == worker_main.OUT_OF_TIME:
         raise TooLargeError(f"This run needs more than {cpu_limit_s:g} s of computing time")
@@ -102,6 +107,16 @@ def run_in_worker(function: Callable[..., T], *args: Any, is_example: bool = Fal
     if error:
         raise error
     return result
+
+
+def check_waiting_request() -> None:
+    """Raise an HTTP error if a visitor should stop waiting for a run that another request started."""
+    if has_request_context() and request.blueprint not in limits.CLASS_BLUEPRINTS:
+        try:
+            _check_request()
+        except HTTPException:
+            limits.take_request_turn()  # A thousand can give up at once, and each renders an error page.
+            raise
 
 
 @contextmanager

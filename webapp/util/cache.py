@@ -5,6 +5,7 @@ When 300 students open the same page at once, the first request computes it and 
 
 import math
 import threading
+import time
 from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager, suppress
 from functools import wraps
@@ -13,13 +14,20 @@ from weakref import WeakValueDictionary
 
 import cachetools
 
+CHECK_INTERVAL_S = 1.0
+
 T = TypeVar("T")
+Check = Callable[[], None]
 
 
 class KeyedLock:
-    """One lock per key. A lock exists only while it is held or waited for."""
+    """One lock per key. A lock exists only while it is held or waited for.
 
-    def __init__(self) -> None:
+    A caller that is waiting calls `check` every CHECK_INTERVAL_S, which may raise to give up.
+    """
+
+    def __init__(self, check: Check | None = None) -> None:
+        self._check = check
         self._locks = WeakValueDictionary[Hashable, threading.Semaphore]()
         self._guard = threading.Lock()
 
@@ -28,22 +36,33 @@ class KeyedLock:
         """Hold the lock for `key` during the block, waiting for it if necessary."""
         with self._guard:
             lock = self._locks.setdefault(key, threading.Semaphore())
-        with lock:
+        is_busy = not lock.acquire(blocking=False)
+        while is_busy and not lock.acquire(timeout=CHECK_INTERVAL_S if self._check else None):
+            if self._check:
+                self._check()
+        try:
+            if is_busy:  # Otherwise gevent would run every waiter to its end before it served anyone else.
+                time.sleep(0.000_001)
             yield
+        finally:
+            lock.release()
 
 
 class LRUCache(Generic[T]):
     """A cache that evicts the least recently used values once their total `size` exceeds `maxsize`.
 
     By default every value has size 1. A value larger than the whole cache is still stored, on its own.
+    See `KeyedLock` for `check`.
     """
 
-    def __init__(self, maxsize: float = math.inf, size: Callable[[T], int] = lambda value: 1) -> None:
+    def __init__(
+        self, maxsize: float = math.inf, size: Callable[[T], int] = lambda value: 1, check: Check | None = None
+    ) -> None:
         self._values: cachetools.LRUCache[Hashable, T] = cachetools.LRUCache(
             maxsize, getsizeof=lambda value: min(size(value), maxsize)
         )
         self._guard = threading.Lock()  # cachetools is not thread-safe.
-        self._computing = KeyedLock()
+        self._computing = KeyedLock(check)
 
     def get(self, key: Hashable, compute: Callable[[], T]) -> T:
         """Return the value for `key`, calling `compute` if it is missing.
@@ -67,7 +86,10 @@ class LRUCache(Generic[T]):
 
 
 def cached(
-    maxsize: float = math.inf, size: Callable[[Any], int] = lambda value: 1, key: Callable[..., Hashable] | None = None
+    maxsize: float = math.inf,
+    size: Callable[[Any], int] = lambda value: 1,
+    key: Callable[..., Hashable] | None = None,
+    check: Check | None = None,
 ) -> Callable[[Callable[..., T]], Callable[..., T]]:
     """Memoize a function of positional arguments in an `LRUCache`.
 
@@ -76,7 +98,7 @@ def cached(
     """
 
     def decorate(function: Callable[..., T]) -> Callable[..., T]:
-        cache = LRUCache[T](maxsize, size)
+        cache = LRUCache[T](maxsize, size, check)
 
         @wraps(function)
         def wrapper(*args: Any) -> T:

@@ -123,6 +123,36 @@ def test_waiting_and_running_requests_stop_when_their_clients_leave(visit):
     assert not find_workers()
 
 
+@pytest.mark.parametrize("url", ["/playground?jobs=778", "/playground/fixes?jobs=778", "/retries/crowd?jobs=778"])
+def test_request_stops_waiting_for_someone_elses_run_when_its_client_leaves(app, monkeypatch, url):
+    started, finish = threading.Event(), threading.Event()
+
+    def run_process(call, check):
+        started.set()
+        finish.wait()
+        return 1, b""
+
+    monkeypatch.setattr(workers, "_run_process", run_process)
+    monkeypatch.setattr("webapp.util.cache.CHECK_INTERVAL_S", 0.01)
+    client, connection = socket.socketpair()
+    client.close()
+    with connection, ThreadPoolExecutor() as pool:
+        try:
+            pool.submit(app.test_client().get, url)
+            assert started.wait(60)
+            abandoned = pool.submit(app.test_client().get, url, environ_base={"queue_lab.socket": connection})
+            assert abandoned.result(10).status_code == 408
+        finally:
+            finish.set()
+
+
+def test_worker_that_cannot_start_is_reported_as_a_busy_server(in_request, monkeypatch):
+    monkeypatch.setattr(sys, "executable", os.devnull)  # Like running out of memory or processes, this is an OSError.
+
+    with pytest.raises(ServiceUnavailable):
+        workers.run_in_worker(abs, -1)
+
+
 def test_one_client_cannot_take_every_worker(visit):
     for _ in range(workers.SHARED_WORKERS + 1):
         visit("192.0.2.1", *FOREVER)
@@ -162,6 +192,17 @@ def test_only_large_runs_of_visitors_need_a_shared_worker(client, monkeypatch, u
     runs._simulate.cache_clear()
 
     assert client.get(url).status_code == status
+
+
+def test_respelling_an_example_does_not_get_its_fixes_the_reserved_worker(client, monkeypatch):
+    monkeypatch.setattr(workers, "MAX_WAITING", 0)
+    runs.get_fixes.cache_clear()
+    url = causes.cause("too-few-workers").broken.url.replace("/playground", "/playground/fixes")
+
+    assert client.get(url).status_code == 200
+    assert (
+        client.get(f"{url}&c.duration=41s").status_code == 503
+    )  # There are no jobs of type C, so the run is the same.
 
 
 def test_class_does_not_need_a_shared_worker(app, monkeypatch):

@@ -1,3 +1,5 @@
+import subprocess
+import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -34,6 +36,26 @@ def test_concurrent_callers_share_one_computation():
     with ThreadPoolExecutor(10) as pool:
         assert list(pool.map(slow_double, [21] * 10)) == [42] * 10
     assert calls == [21]
+
+
+def test_sockets_are_served_between_the_callers_that_waited_for_a_value():
+    program = """
+from gevent import monkey; monkey.patch_all()
+import gevent, socket, threading
+from webapp.util.cache import LRUCache
+
+cache, ready, (sender, receiver) = LRUCache(), threading.Event(), socket.socketpair()
+
+def visit():
+    cache.get("run", ready.wait)
+    sender.send(b".")
+
+visits = [gevent.spawn(visit) for _ in range(20)]
+gevent.spawn(ready.set)
+print(len(receiver.recv(100)))
+"""
+
+    assert int(subprocess.check_output([sys.executable, "-c", program], timeout=60)) < 5
 
 
 def test_exceptions_are_not_cached():
