@@ -147,7 +147,7 @@ def _points_box(trial: RecordedTrial, moment: Moment) -> Box:
     pending = moment.state.uncommitted.get(NAME, ())
     cards = []
     for id in dict.fromkeys(order["customer_id"] for order in trial.placed):
-        balance = dict(zip(table.columns, table.by_rowid.get(id, ()), strict=False)).get("points")
+        balance = dict(zip(table.columns, table.by_rowid.get(id, ()), strict=False)).get("points", 0)
         expected = sum(points_for(o) for o in trial.placed if o["customer_id"] == id and o["order_id"] in trial.saved)
         tone: Tone = "pending" if ("loyalty", id) in pending else "plain"
         if moment.finished and not trial.error:

@@ -120,7 +120,9 @@ def describe_error(error: BaseException) -> CodeError:
     elif isinstance(error, AttributeError):
         names = [name for name in dir(error.obj) if not name.startswith("_")]
     if name := getattr(error, "name", None):
-        if isinstance(error, NameError) and name in sys.stdlib_module_names and name not in PARAMETERS["worker"]:
+        if isinstance(error, NameError) and name in PARAMETERS["worker"]:
+            message += ". A function only has the arguments in its `def` line."
+        elif isinstance(error, NameError) and name in sys.stdlib_module_names:
             message += f". Did you forget to import {name}?"
         elif matches := get_close_matches(name, set(names) - {name}, n=1):
             message += f". Did you mean {matches[0]}?"

@@ -59,7 +59,7 @@ def _check_points(trial: Trial) -> Iterator[Breach]:
     for customer_id, name in CUSTOMERS.items():
         points = {o["order_id"]: points_for(o) for o in trial.placed if o["customer_id"] == customer_id}
         expected = sum(earned for id, earned in points.items() if id in trial.saved)
-        actual = trial.balances.get(customer_id)
+        actual = trial.balances.get(customer_id, 0)
         if actual == expected:
             continue
         label = f"{actual} points, expected {expected}"

@@ -39,6 +39,8 @@ class Queue:
 
     def enqueue(self, type: str, payload: Any, id: object = None) -> str:
         """Add a job and return its ID. Does nothing if a job with that ID is still in the queue."""
+        if not isinstance(type, str):
+            raise TypeError(f'enqueue takes a job type, such as "order-paid", and then the payload, but got {type!r}')
         payload = json.loads(json.dumps(payload))
         return self._call("enqueue", type, payload, None if id is None else str(id))
 

@@ -84,9 +84,9 @@ def add_to_outbox(db: sqlite3.Connection, type: str, payload: object) -> None:
 
 def unsent_messages(db: sqlite3.Connection) -> list[tuple[int, str, Any]]:
     """Return a list of (id, type, payload), oldest first."""
-    rows = db.execute(
-        "SELECT id, type, payload FROM outbox WHERE NOT sent ORDER BY id"
-    )
+    rows = db.cursor()
+    rows.row_factory = None  # tuples, whatever db.row_factory is
+    rows.execute("SELECT id, type, payload FROM outbox WHERE NOT sent ORDER BY id")
     return [(id, type, json.loads(payload)) for id, type, payload in rows]
 
 

@@ -265,6 +265,16 @@ CORRECT = {
             queue.enqueue(type, order)
             db.execute("DELETE FROM outbox WHERE id = ?", [id])
     """),
+    "rows as dictionaries": "publish = relay\n" + relay("""
+        db.row_factory = lambda cursor, row: {column[0]: value for column, value in zip(cursor.description, row)}
+        publish(db, queue)
+    """),
+    "flag on the order": "SCHEMA = 'ALTER TABLE orders ADD credited DEFAULT 0'\n" + worker(f"""
+        with db:
+            if db.execute("UPDATE orders SET credited = 1 WHERE order_id = :order_id AND NOT credited", order).rowcount:
+                add_points(db, order)
+        {FINISH}
+    """),
     "IntegrityError caught": worker(f"""
         try:
             with transaction(db):
