@@ -6,6 +6,7 @@ Call `relay` and `worker` in loops, in as many processes as
 you like, and sleep briefly whenever they have no work.
 """
 
+import inspect
 import logging
 from collections.abc import Mapping
 from typing import Any, Protocol
@@ -46,10 +47,7 @@ logger = logging.getLogger(__name__)
 
 class Mailer(Protocol):
     def send_receipt(self, order: Order, idempotency_key: str) -> object:
-        """Send the email, unless the provider has seen the key.
-
-        This can't be async: the job is acked when it returns.
-        """
+        """Send the email, unless the provider has seen the key."""
 
 
 def checkout(db: Connection[Any], order: Order) -> None:
@@ -86,7 +84,9 @@ def worker(db: Connection[Any], queue: JobQueue, mailer: Mailer) -> bool:
     try:
         key = f"order-{order['order_id']}"
         process_once(db, "loyalty", key, lambda: db.execute(ADD_POINTS, order))
-        mailer.send_receipt(order, idempotency_key=f"{key}-receipt")
+        sent = mailer.send_receipt(order, idempotency_key=f"{key}-receipt")
+        if inspect.isawaitable(sent):  # nothing has been sent yet
+            raise TypeError("the mailer must not be async")
     except Exception as error:
         logger.exception("job %s failed", job.id)
         queue.fail(job.token, repr(error))

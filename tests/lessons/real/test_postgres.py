@@ -445,6 +445,21 @@ def test_checkout_credits_and_emails_once_despite_a_timeout_and_a_second_publica
     assert queue.pending == 0
 
 
+@pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
+def test_checkouts_worker_does_not_ack_a_receipt_that_an_async_mailer_never_sent(db, job_queue):
+    shop = import_module("lessons.real.postgres.checkout")
+    db.execute(shop.SCHEMA)
+    queue = job_queue.JobQueue(db)
+    queue.enqueue("order-paid", {"order_id": 1001, "customer_id": 7, "total_kobo": 2_042_500})
+
+    class Mailer:
+        async def send_receipt(self, order, idempotency_key): ...
+
+    shop.worker(db, queue, Mailer())
+
+    assert "must not be async" in db.execute("SELECT last_error FROM jobs").fetchone()[0]
+
+
 def test_checkouts_relay_blames_no_message_when_the_queue_is_down(db, job_queue, outbox, connect):
     shop = import_module("lessons.real.postgres.checkout")
     outbox.add_message(db, "order-paid", {})
