@@ -9,7 +9,7 @@ from flask import request
 from werkzeug.datastructures import MultiDict
 
 from lessons.authoring import params
-from lessons.authoring.scenario import Run, Scenario, resolve_step, step_after
+from lessons.authoring.scenario import Run, Scenario, Side, resolve_step, step_after
 from lessons.authoring.scenes import find_scene
 from lessons.catalog import contents, exercises
 from lessons.catalog.contents import Chapter
@@ -146,7 +146,11 @@ def parse_comparison_query(slug: str, query: MultiDict[str, str], extra: tuple[s
     A side that isn't given is the one from the chapter's own comparison. Raises NotFoundError or BadRequestError.
     """
     chapter = find_chapter(slug)
-    if not chapter.comparison:
+    if chapter.comparison:
+        defaults = (chapter.comparison.broken, chapter.comparison.fixed)
+    elif chapter.scenarios and "a" in query and "b" in query:
+        defaults = (Side("", chapter.scenarios[0].name),) * 2
+    else:
         raise NotFoundError("This chapter has no runs to compare.", link(f"/{slug}"))
     given = {name: value for name, value in query.items() if name not in (*PLAYBACK_FIELDS, *extra)}
     problems = [
@@ -157,7 +161,7 @@ def parse_comparison_query(slug: str, query: MultiDict[str, str], extra: tuple[s
     problems += find_repeats(query, {})
     options = parse_playback_options(query, problems)
     sides = []
-    for key, default in (("a", chapter.comparison.broken), ("b", chapter.comparison.fixed)):
+    for key, default in zip("ab", defaults, strict=True):
         names = tuple(scenario.name for scenario in chapter.scenarios)
         scenario = chapter.scenario(_parse_choice(query, key, names, default.scenario, problems))
         prefix = f"{key}."

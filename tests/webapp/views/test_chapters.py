@@ -162,3 +162,10 @@ def test_a_button_that_switches_to_a_shorter_run_links_to_a_step_that_exists(cli
     html = page(client.get("/hardened-queue/cooldown?cooldown=no&step=last"))
     button = next(link for link in html.select("a") if link.text.strip() == "Yes")
     assert client.get(button["href"]).status_code == 200
+
+
+def test_a_chapter_without_a_comparison_of_its_own_can_still_compare_two_runs(client):
+    page = BeautifulSoup(client.get("/hardened-queue").text, "html.parser")
+
+    assert client.get(page.find("a", string="Compare with another run")["href"]).status_code == 200
+    assert client.get("/hardened-queue/compare?a=nothing&b=late-ack").status_code == 400
