@@ -29,7 +29,15 @@ def save(chapter: Chapter, prediction: Prediction, key: str) -> tuple[str, Learn
     """Save an answer. Returns the answer that counts (the first), and the learner, or None if nothing was saved."""
     option = prediction.option(key)
     name, correct = f"{chapter.slug}/{prediction.name}", bool(option and option.correct)
+
+    def save_first(learner: Learner) -> str:
+        first = learner.save_prediction(name, key, correct)
+        if prediction.option(first):
+            return first
+        learner.delete_prediction(name)  # The options have changed since, so the page asked again.
+        return learner.save_prediction(name, key, correct)
+
     with suppress(DatabaseUnavailable, TooManyRequests):
-        learner, first = identity.write(lambda learner: learner.save_prediction(name, key, correct))
-        return first if prediction.option(first) else key, learner
+        learner, first = identity.write(save_first)
+        return first, learner
     return key, None

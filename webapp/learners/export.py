@@ -87,6 +87,7 @@ def _parse_completions(items: list["_Object"], known: Collection[str]) -> dict[s
 
 
 def _parse_predictions(items: list["_Object"]) -> dict[str, SavedPrediction]:
+    """Skip an answer that isn't one of the question's options, which may have been reworded since the export."""
     predictions = curriculum.predictions()
     earliest: dict[str, SavedPrediction] = {}
     for item in items:
@@ -94,9 +95,7 @@ def _parse_predictions(items: list["_Object"]) -> dict[str, SavedPrediction]:
         allowed = f"one of {', '.join(option.key for option in predictions[name].options)}"
         # The lesson decides whether the answer is right. The file's own verdict is ignored.
         verdict = curriculum.judge_prediction(name, item.string("answer", r"[ -~]{1,60}", allowed))
-        if verdict is None:
-            raise item.invalid("answer", allowed)
-        if name not in earliest or at < earliest[name].at:
+        if verdict and (name not in earliest or at < earliest[name].at):
             earliest[name] = SavedPrediction(*verdict, at)
     return earliest
 

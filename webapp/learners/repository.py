@@ -96,6 +96,10 @@ class Learner:
         query = "SELECT answer FROM predictions WHERE learner_id = ? AND name = ?"
         return self._connection.execute(query, (self.id, name)).fetchone()[0]
 
+    def delete_prediction(self, name: str) -> None:
+        """Delete the answer to a prediction, so that the next one counts."""
+        self._connection.execute("DELETE FROM predictions WHERE learner_id = ? AND name = ?", (self.id, name))
+
     def add_attempt(self, questions: tuple[AttemptQuestion, ...], started_at: str | None = None) -> Attempt:
         """Save a new quiz attempt, including any answers it already has. Raises TooManyAttempts."""
         (number,) = self._connection.execute(

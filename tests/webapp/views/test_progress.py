@@ -180,7 +180,7 @@ def test_the_largest_possible_export_can_be_imported(client, app, database):
         (file_with(["chapters"], [1]), "chapters"),
         (file_with(["goals", 0, "name"], []), "goals[0].name"),
         (file_with(["exercises", 0, "at"], "2026-02-30T00:00:00Z"), "exercises[0].at"),
-        (file_with(["predictions", 0, "answer"], "no-such-answer"), "predictions[0].answer"),
+        (file_with(["predictions", 0, "answer"], 7), "predictions[0].answer"),
         (file_with(["quiz", 0, "questions"], []), "quiz[0].questions"),
         (file_with(["quiz", 0, "questions", 1, "seed"], 2**64), "quiz[0].questions[1].seed"),
         (file_with(["quiz", 0, "questions", 1, "answer"], "\ud800"), "quiz[0].questions[1].answer"),
@@ -250,3 +250,21 @@ def test_a_file_that_mentions_a_retired_goal_is_imported_without_it(client):
     upload(client, {**FILE, "goals": [{"name": "given-back", "at": AT}, *FILE["goals"]]})
 
     assert exported(client)["goals"] == FILE["goals"]
+
+
+def test_a_file_with_an_answer_that_is_no_longer_an_option_is_imported_without_it(client):
+    upload(client, file_with(["predictions", 0, "answer"], "reworded-since"))
+
+    assert (exported(client)["predictions"], exported(client)["goals"]) == ([], FILE["goals"])
+
+
+def test_a_new_answer_replaces_one_that_is_no_longer_an_option(client):
+    slug, name = PREDICTION.split("/")
+    with client:
+        client.post(f"/progress/read/{FIRST}")
+        client.get("/progress")
+        identity.write(lambda learner: learner.save_prediction(PREDICTION, "reworded-since", True, AT))
+
+    client.post(f"/{slug}/questions/{name}", data={"answer": WRONG_ANSWER})
+
+    assert [saved["answer"] for saved in exported(client)["predictions"]] == [WRONG_ANSWER]
