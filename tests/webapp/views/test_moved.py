@@ -1,4 +1,4 @@
-"""The deep dive on the hardened queue, and the URLs that its scenarios used to have."""
+"""The deep dive on the hardened queue, and the URLs that scenarios used to have."""
 
 import pytest
 
@@ -18,6 +18,21 @@ def test_an_old_url_redirects_to_the_same_run(client, old, new):
     response = client.get(f"/idempotent-consumer/{old}")
     assert (response.status_code, response.location) == (301, f"/hardened-queue{new}")
     assert client.get(response.location, headers={"HX-Request": "true"}).status_code == 200
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("/sync-checkout?provider=up&step=last", "/sync-checkout?step=last&outage=none"),
+        ("/sync-checkout/queued/run.json?provider=down", "/sync-checkout/queued/run.json?outage=mail"),
+        ("/fan-out/one-job?subscriber=email&trouble=none", "/fan-out/one-job?subscriber=none"),
+        ("/fan-out/one-job?subscriber=email&trouble=down", "/fan-out/one-job?subscriber=email"),
+        ("/job-queue/by-hand?queue=hardened&goal=lease-renewed", "/job-queue/by-hand?queue=hardened"),
+    ],
+)
+def test_an_old_setting_redirects_to_the_same_run(client, old, new):
+    assert client.get(old).location == new
+    assert client.get(new, headers={"HX-Request": "true"}).status_code == 200
 
 
 def test_an_unknown_mode_lists_the_scenarios(client):
