@@ -116,6 +116,27 @@ def test_entering_a_scene_puts_its_run_on_the_stage_even_during_playback(open_pa
     expect(page.get_by_test_id("caption")).to_contain_text("never sent")
 
 
+def test_the_stage_catches_up_with_the_reader_after_a_lost_connection(open_page):
+    page = open_page("/redelivery", errors=("ERR_INTERNET_DISCONNECTED",))
+    page.context.set_offline(True)
+    scroll_to(page, "Slow jobs")
+    expect(page.locator("#status")).to_contain_text("Can't reach the server")
+
+    page.context.set_offline(False)
+    expect(page.get_by_test_id("stage")).to_have_attribute("data-scene", "slow-jobs")
+
+
+def test_switching_layouts_keeps_the_passage_and_shows_its_run(open_page):
+    page = open_page("/redelivery#slow-jobs", viewport=PHONE)
+    heading = page.get_by_role("heading", name="Slow jobs")
+    expect(heading).to_be_in_viewport()
+
+    page.set_viewport_size({"width": 1366, "height": 768})
+    expect(page.get_by_test_id("stage")).to_have_attribute("data-scene", "slow-jobs")
+    page.set_viewport_size(PHONE)
+    expect(heading).to_be_in_viewport()
+
+
 def test_a_glossary_term_is_explained_in_place(open_page):
     page = open_page("/redelivery")
     page.get_by_role("link", name="lease", exact=True).first.click()
@@ -153,6 +174,12 @@ def test_the_lesson_works_without_javascript(open_page):
     page.get_by_role("button", name="Two: both workers").click()
     expect(page.get_by_test_id("feedback")).to_contain_text("Correct")
     expect(page.get_by_test_id("outcome")).to_contain_text("2 receipts")
+
+
+def test_without_javascript_each_scene_has_a_button_that_starts_its_run(open_page):
+    page = open_page("/redelivery", js=False)
+    page.locator("[data-scene=keep-the-lease-alive]").get_by_role("link", name="Play this run").click()
+    expect(page.get_by_test_id("stage")).to_have_attribute("data-scene", "keep-the-lease-alive")
 
 
 def test_a_clicker_steps_through_the_presenter_view(open_page):

@@ -56,7 +56,15 @@ function followReader() {
   // A click in a neighboring scene keeps the stage until the reader moves on.
   const hasMovedOn = scene !== lastAtLine || !isInView(currentScene());
   lastAtLine = scene;
-  if (sideBySide.matches && hasMovedOn && scene !== currentScene()) enter(scene);
+  if (!sideBySide.matches) return;
+  if (hasMovedOn && scene !== currentScene()) enter(scene);
+  else if (hasFailedToLoad()) enter(currentScene());
+}
+
+/** Return whether the stage still shows another scene's run, because the request for this one failed. */
+function hasFailedToLoad() {
+  const shown = stage().dataset.scene;
+  return Boolean(shown) && shown !== currentScene().dataset.scene && !stage().ariaBusy;
 }
 
 function scrollToCurrentScene() {
@@ -68,6 +76,16 @@ function scrollToCurrentScene() {
 addEventListener("scroll", () => {
   clearTimeout(timer);
   timer = setTimeout(followReader, SETTLE_MS);
+});
+
+addEventListener("online", followReader);
+
+// Zooming or turning a tablet can switch layouts, which moves every scene. Keep the reader's place.
+sideBySide.addEventListener("change", () => {
+  if (lastAtLine === scenes[0]) scrollTo(0, 0);
+  else lastAtLine?.scrollIntoView();
+  lastAtLine = null;
+  followReader();
 });
 
 // A link in the text plays in its own scene. On a narrow screen, the stage is below that scene's text.
