@@ -5,7 +5,7 @@ from dataclasses import replace
 from lessons.authoring import components
 from lessons.authoring.diagram import Box, Card, Diagram, Layout
 from lessons.authoring.moment import Moment
-from lessons.chapters.c05_redelivery.outcomes import lost_jobs
+from lessons.chapters.c05_redelivery.outcomes import invoiced_jobs, lost_jobs
 from lessons.simulation import facts
 from lessons.simulation.durations import format_duration
 
@@ -130,11 +130,13 @@ def draw_prefetch(moment: Moment) -> Diagram:
     lost = lost_jobs(moment)
     cards = []
     for fact in moment.facts(facts.Claimed, actor="worker A"):
+        is_acked = moment.steps(facts.Acked, job=fact.job.id, actor="worker A")
         if "worker A" not in moment.state.crashed:
-            note = "acked" if moment.steps(facts.Acked, job=fact.job.id) else "fetched"
-            cards.append(Card(fact.job.id, note, "held", fresh=fact is moment.fact))
+            cards.append(Card(fact.job.id, "acked" if is_acked else "fetched", "held", fresh=fact is moment.fact))
         elif fact.job.id in lost:
             cards.append(Card(fact.job.id, "lost", "bad"))
+        elif is_acked:
+            cards.append(Card(fact.job.id, "done", "good"))
         else:
             cards.append(Card(fact.job.id, "not acked", "delayed"))
     workers = [
@@ -147,8 +149,8 @@ def draw_prefetch(moment: Moment) -> Diagram:
 def draw_invoices(moment: Moment, wide: Layout, tall: Layout, queue: Box, workers: list[Box]) -> Diagram:
     """Draw workers that render invoices. Each invoice is labeled with the job that made it."""
     cards = [
-        Card(step.job or "", f"at {format_duration(step.at_ms)}", "good", fresh=step is moment.step)
-        for step in moment.steps(facts.SideEffect)
+        Card(job, f"at {format_duration(step.at_ms)}", "good", fresh=step is moment.step)
+        for job, step in zip(invoiced_jobs(moment), moment.steps(facts.SideEffect), strict=True)
     ]
     if moment.finished:
         cards = [*(Card(job, "missing", "bad") for job in lost_jobs(moment)), *cards]

@@ -7,20 +7,31 @@ from lessons.simulation.durations import format_duration
 from lessons.simulation.narration import join_names, plural
 
 
+def invoiced_jobs(moment: Moment) -> list[str]:
+    """Return the ID of the job that each invoice was rendered for, in order.
+
+    The order ID decides, because a worker that acks in advance no longer holds the job that it's working on.
+    """
+    orders = {fact.job.id: str(fact.payload.get("order_id")) for fact in moment.facts(facts.Enqueued)}
+    jobs: list[str] = []
+    for invoice in moment.facts(facts.SideEffect):
+        matches = [job for job, order in orders.items() if order == invoice.key]
+        held = invoice.job.id if invoice.job else ""
+        jobs.append(held if held in matches else min(matches, key=jobs.count, default=held))
+    return jobs
+
+
 def lost_jobs(moment: Moment) -> list[str]:
     """Return the IDs of the jobs that a crashed worker acked but never finished."""
-    return [
-        fact.job.id
-        for fact in moment.facts(facts.Acked)
-        if fact.actor in moment.state.crashed and not moment.steps(facts.SideEffect, job=fact.job.id)
-    ]
+    invoiced, crashed = invoiced_jobs(moment), moment.state.crashed
+    return [fact.job.id for fact in moment.facts(facts.Acked) if fact.actor in crashed and fact.job.id not in invoiced]
 
 
 def expect_every_invoice(moment: Moment) -> Outcome:
     """Expect one invoice for each job."""
     jobs = [fact.job.id for fact in moment.facts(facts.Enqueued)]
-    invoices = moment.facts(facts.SideEffect)
-    missing = [job for job in jobs if not moment.steps(facts.SideEffect, job=job)]
+    invoices, invoiced = moment.facts(facts.SideEffect), invoiced_jobs(moment)
+    missing = [job for job in jobs if job not in invoiced]
     sentences = []
     if missing:
         acked = " that had already been acked" if set(missing) == set(lost_jobs(moment)) else ""

@@ -77,3 +77,16 @@ def test_a_crash_loses_exactly_the_prefetched_jobs_that_were_acked(ack, lost, re
     run = play("prefetch", ack=ack)
     assert lost_jobs(run.end) == lost
     assert [step.job for step in run.end.steps(facts.SideEffect)] == rendered
+
+
+def test_the_diagram_tells_a_crashed_workers_finished_jobs_from_the_rest():
+    run = play("prefetch", ack="start", crash="before-render-2")
+    worker = next(box for box in run.scenario.diagram(run.end).boxes if box.id == "worker A")
+    assert [card.note for card in worker.cards] == ["done", "lost", "not acked"]
+
+
+@pytest.mark.parametrize("ack", ["fetch", "start", "after"])
+def test_without_a_crash_every_prefetched_job_has_its_invoice(ack):
+    run = play("prefetch", ack=ack, crash="none")
+    assert run.outcome().summary == "The workers rendered 4 invoices for 4 jobs."
+    assert [card.label for card in run.scenario.diagram(run.end).boxes[-1].cards] == [f"job-{n}" for n in range(1, 5)]
