@@ -32,6 +32,7 @@ NO_DIAGRAM = Markup(
     '<p class="no-diagram">This diagram was drawn for the original program and can\'t show this step of yours. '
     "The log and the other tabs still show what happened.</p>"
 )
+EDITED_INTRO = "Your program is about to start."
 NO_OUTCOME = Outcome("pending", "No verdict", "The program finished, but this scenario can't judge the edited run.")
 
 T = TypeVar("T")
@@ -112,6 +113,8 @@ class EditedRun:
         self._scenario, self._root = scenario, root
         self.run = Run(_tolerate_errors(scenario), settings, record(self._play, settings, scenario.step_limit))
         self.difference = find_difference(original, summarize(self.run))
+        if self.difference:  # The intro describes the original program, as in "Four invoices are due."
+            self.run = replace(self.run, scenario=replace(self.run.scenario, intro=EDITED_INTRO))
 
     def render(self, query: str) -> str:
         """Return the stage's HTML for a query string such as "step=3&tab=code"."""

@@ -78,3 +78,12 @@ def test_the_checkout_diagram_shows_both_charges_of_one_request(play_edited):
     run = play_edited("sync-checkout", SEND_ORDER, "card.charge(order)")
 
     assert request_spans(run.end)[0].calls == [(0, 10), (70, 10)]
+
+
+def test_the_diagram_does_not_say_that_checkout_enqueues_first_once_it_saves_first(play_edited):
+    enqueue = 'queue.enqueue("send-receipt", ADA)'
+    save = 'db.execute("INSERT INTO orders VALUES (:order_id, :email, :total_kobo)", ADA)'
+    wait = "\n        yield wait(100)  # the database is busy\n        "
+    run = play_edited("outbox/enqueue-first", enqueue + wait + save, save + wait + enqueue)
+
+    assert [wire.label for wire in run.scenario.diagram(run.end).wires[:2]] == ["enqueue", "save"]

@@ -3,7 +3,15 @@ from dataclasses import replace
 import pytest
 
 from lessons.catalog import contents
-from webapp.stage.edited_run import NO_DIAGRAM, NO_OUTCOME, EditedRun, StepSummary, find_difference
+from webapp.stage.edited_run import (
+    EDITED_INTRO,
+    NO_DIAGRAM,
+    NO_OUTCOME,
+    EditedRun,
+    StepSummary,
+    find_difference,
+    summarize,
+)
 
 STEP = StepSummary(0, "Worker A claims job-1.", "attempt=1", "")
 
@@ -32,3 +40,11 @@ def test_stage_survives_a_diagram_and_an_outcome_that_cannot_handle_the_run():
     assert NO_DIAGRAM in html
     assert NO_OUTCOME.label in html
     assert "emails Ada" in html
+
+
+def test_only_an_unchanged_run_keeps_the_intro_that_describes_the_original():
+    scenario = contents.scenario("redelivery/prefetch")
+    original = summarize(scenario.play())
+
+    assert EditedRun(scenario, scenario.Params(), original).run.caption(1) == scenario.intro
+    assert EditedRun(scenario, scenario.Params(ack="after"), original).run.caption(1) == EDITED_INTRO
