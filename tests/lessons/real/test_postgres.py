@@ -457,7 +457,7 @@ def test_checkouts_worker_does_not_ack_a_receipt_that_an_async_mailer_never_sent
 
     shop.worker(db, queue, Mailer())
 
-    assert "must not be async" in db.execute("SELECT last_error FROM jobs").fetchone()[0]
+    assert "must not be async" in column(db, "SELECT last_error FROM jobs")[0]
 
 
 def test_checkouts_relay_blames_no_message_when_the_queue_is_down(db, job_queue, outbox, connect):
