@@ -9,6 +9,8 @@ DEFAULT_ARRIVAL_PERIOD_MS = 10 * MINUTE
 DEFAULT_TICKS = 5
 UNLIMITED = 100_000
 """The number of attempts or redeliveries that stands for no limit."""
+JITTER_SHARES = {"none": 0, "equal": 0.5, "full": 1}
+"""The share of a retry delay that each kind of jitter can take off."""
 
 
 class Rate(NamedTuple):
@@ -88,6 +90,8 @@ class Traits:
     retries_timeouts: bool = True
     releases_on_shutdown: bool = True
     """Whether a stopping worker gives back its unstarted jobs at once. If not, it only does so on a clean exit."""
+    retry_spread_ms: int = 0
+    """The most that is added at random to a retry delay, for each failure so far."""
 
 
 @dataclass(frozen=True)

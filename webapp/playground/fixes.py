@@ -7,12 +7,11 @@ in one run. trials.py reruns the proposals and drops those that don't help.
 import math
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
-from itertools import accumulate
 from typing import NamedTuple
 
 from lessons.playground.broker import STILL_AT_WORK
 from lessons.playground.results import Result
-from lessons.playground.settings import DAY, HOUR, MINUTE, SECOND, JobType, Settings
+from lessons.playground.settings import DAY, HOUR, JITTER_SHARES, MINUTE, SECOND, JobType, Settings
 from lessons.simulation.durations import duration_to_text, format_duration
 from lessons.simulation.narration import join_names, plural
 from webapp.playground import capacity
@@ -28,6 +27,7 @@ MAX_LEASE_MS = DAY
 MAX_GRACE_MS = HOUR
 MIN_ATTEMPTS, MAX_ATTEMPTS = 5, 200
 MAX_FIXED_ATTEMPTS = 25
+UNLUCKY_DEVIATIONS = 2.5
 MAX_GROWTH_FOR_BURST = 10
 DEDUP_WINDOW_MS = 5 * MINUTE
 BLOCKED = ("blocked", "nearly-blocked")
@@ -331,13 +331,17 @@ def _trouble_ms(case: Case) -> float:
 
 def _attempts_to_last(settings: Settings, trouble_ms: float) -> int:
     """Return the number of attempts whose delays add up to a time with a margin, or more than MAX_ATTEMPTS."""
-    average_share = {"none": 1, "equal": 0.75, "full": 0.5}[settings.jitter]
-    delays_ms = (
-        (settings.lease_ms or 0) if settings.retry == "lease" else settings.retry_delay_ms(failures) * average_share
-        for failures in range(1, MAX_ATTEMPTS)
-    )
-    totals_ms = enumerate(accumulate(delays_ms), start=2)
-    return next((attempts for attempts, ms in totals_ms if ms >= MARGIN * trouble_ms), MAX_ATTEMPTS + 1)
+    is_lease = settings.retry == "lease"
+    random_share = 0 if is_lease else JITTER_SHARES[settings.jitter]
+    mean_ms = variance = 0.0
+    for failures in range(1, MAX_ATTEMPTS):
+        delay_ms = (settings.lease_ms or 0) if is_lease else settings.retry_delay_ms(failures)
+        mean_ms += delay_ms * (1 - random_share / 2)
+        variance += (delay_ms * random_share) ** 2 / 12  # That of a uniform distribution.
+        # With jitter, the average isn't enough: a job that draws short delays has to last too.
+        if mean_ms >= MARGIN * trouble_ms and mean_ms - UNLUCKY_DEVIATIONS * math.sqrt(variance) >= trouble_ms:
+            return failures + 1
+    return MAX_ATTEMPTS + 1
 
 
 def _attempts_for_errors(case: Case) -> int:

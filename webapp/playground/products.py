@@ -144,8 +144,8 @@ SIDEKIQ = Product(
     "Sidekiq",
     "Sidekiq",
     summary="Runs 5 threads and removes a job from Redis when it's fetched. Retries 25 times over about 3 weeks, "
-    "and requeues unfinished jobs 25 s into a shutdown.",
-    leaves_out="Unique jobs, the jitter on retry delays and the polling delay for scheduled jobs aren't modeled. "
+    "adding up to 10 s of jitter for each failure so far, and requeues unfinished jobs 25 s into a shutdown.",
+    leaves_out="Unique jobs and the polling delay for scheduled jobs aren't modeled. "
     "Acking after the work stands for Sidekiq Pro's super_fetch. Here it recovers a job within a minute, "
     "but the real one also waits for a process to start.",
     defaults=_settings(
@@ -173,10 +173,10 @@ SIDEKIQ = Product(
     workarounds={
         "timeout": "set a timeout on each network call",
         "expiry": "check the job's age when it starts",
-        "jitter": "randomize the delay in sidekiq_retry_in",
+        "jitter": "randomize the delay in sidekiq_retry_in, on top of Sidekiq's own jitter",
         "backoff_cap": "limit the delay in sidekiq_retry_in",
     },
-    traits=Traits(always_deduplicates=False),
+    traits=Traits(always_deduplicates=False, retry_spread_ms=10 * SECOND),
 )
 
 SQS = Product(

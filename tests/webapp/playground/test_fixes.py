@@ -89,7 +89,7 @@ def test_more_attempts_are_not_offered_for_arrivals_that_exceed_the_rate_limit()
         "outage_for=1h&retry=fixed",
         "outage_for=30s&backoff_cap=0s",
         "preset=sqs&outage_for=5m&expiry=1m",
-        "preset=sidekiq&outage_for=8m&retry=fixed",
+        "preset=sidekiq&outage_for=1h&retry=fixed",
         "preset=bullmq&outage_for=1h&attempts=3&retry=exponential",
         "preset=celery&enqueue_again=2s&duration=5s",
         "rate=30/m&duration=5s&workers=0&run_for=1m",

@@ -188,3 +188,14 @@ def test_heartbeat_is_only_offered_where_a_lease_can_be_renewed(preset, is_offer
     changes = Report(f"preset={preset}&duration=90m&lease=1h&ack=after&prefetch=0").changes
     assert changes
     assert any("heartbeat" in each for each in changes) == is_offered
+
+
+def test_sidekiqs_own_jitter_gets_a_rate_limited_burst_through():
+    counts = run("preset=sidekiq&jobs=300&duration=200ms&slots=25&rate_limit=10/s").counts
+    assert (counts.done, counts.dead) == (300, 0)
+
+
+@pytest.mark.parametrize("query", ["jobs=3&outage_for=1m", "jobs=30&outage_for=10m", "jobs=30&outage_for=2h"])
+def test_attempts_outlast_an_outage_even_for_jobs_that_draw_short_delays(query):
+    first = Report(f"preset=celery&{query}").offers[0]
+    assert Report(first.query).result.counts.dead == 0
