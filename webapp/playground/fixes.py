@@ -12,7 +12,7 @@ from typing import NamedTuple
 from lessons.playground.broker import STILL_AT_WORK
 from lessons.playground.results import Result
 from lessons.playground.settings import DAY, HOUR, JITTER_SHARES, MINUTE, SECOND, JobType, Settings
-from lessons.simulation.durations import duration_to_text, format_duration
+from lessons.simulation.durations import duration_to_text, format_duration, parse_duration
 from lessons.simulation.narration import join_names, plural
 from webapp.playground import capacity
 from webapp.playground.explanations import hopeless_types
@@ -30,6 +30,7 @@ MAX_FIXED_ATTEMPTS = 25
 UNLUCKY_DEVIATIONS = 2.5
 MAX_GROWTH_FOR_BURST = 10
 DEDUP_WINDOW_MS = 5 * MINUTE
+PLATFORM_GRACE = "your platform's limit, such as `terminationGracePeriodSeconds` or `stop_grace_period`"
 BLOCKED = ("blocked", "nearly-blocked")
 
 
@@ -80,6 +81,19 @@ class Case:
             if texts[f"{prefix}name"] == job_type.name
             and any(prefix + name in self.setup.typed for name in ("jobs", "rate", "every"))
         )
+
+    @property
+    def min_lease_ms(self) -> int:
+        return (self.settings.timeout_ms or 0) if self.setup.product.lease_covers_timeout else 0
+
+    def with_margin(self, name: str, needed_ms: float, limit_ms: int = 30 * DAY) -> int | None:
+        """Return a round duration for a setting, with as much margin as `limit_ms` and the product allow.
+
+        Returns None if they leave no margin at all.
+        """
+        if maximum := self.setup.product.maximums.get(name):
+            limit_ms = min(limit_ms, parse_duration(maximum))
+        return min(_round_up(MARGIN * needed_ms), limit_ms) if needed_ms < limit_ms else None
 
     def has(self, *reasons: str) -> bool:
         return any(reason in self.finding.reasons for reason in reasons)
@@ -141,9 +155,9 @@ def _set_duration(title: str, name: str, ms: int, cost: str) -> Fix:
 def _add_heartbeat(case: Case) -> Fix | None:
     lease_ms = case.settings.lease_ms or 0
     interval_ms = lease_ms // 3 // SECOND * SECOND or lease_ms // 3
-    if not interval_ms or 0 < (case.settings.heartbeat_ms or 0) < lease_ms:
+    if not interval_ms or 0 < (case.settings.heartbeat_ms or 0) < lease_ms or lease_ms < case.min_lease_ms:
         return None
-    cost = "A heartbeat keeps a hung job alive too, so add a job timeout."
+    cost = "A heartbeat keeps a hung job alive too, so jobs need a timeout."
     return _set_duration("Renew the lease every {}", "heartbeat", interval_ms, cost)
 
 
@@ -151,16 +165,18 @@ def _lengthen_lease(case: Case) -> Fix | None:
     peaks = case.result.peaks
     # With a heartbeat, a block can begin when half of the lease is already gone.
     is_renewed = case.settings.heartbeat_ms and case.has(*BLOCKED)
-    lease_ms = _round_up(MARGIN * (2 * peaks.block_ms if is_renewed else peaks.hold_ms))
-    if not (case.settings.lease_ms or 0) < lease_ms <= MAX_LEASE_MS:
+    needed_ms = max(2 * peaks.block_ms if is_renewed else peaks.hold_ms, case.min_lease_ms)
+    lease_ms = case.with_margin("lease", needed_ms, MAX_LEASE_MS)
+    if not lease_ms or lease_ms <= (case.settings.lease_ms or 0):
         return None
     cost = f"After a crash, jobs take up to {format_duration(lease_ms)} to come back."
     return _set_duration("Lengthen the lease to {}", "lease", lease_ms, cost)
 
 
 def _use_short_lease(case: Case) -> Fix | None:
-    if "heartbeat" in case.setup.product.missing:
-        lease_ms = _round_up(max(3 * MINUTE, MARGIN * case.result.peaks.hold_ms, MARGIN * case.longest_ms))
+    if "heartbeat" in case.setup.product.missing or case.min_lease_ms:
+        needed_ms = max(case.result.peaks.hold_ms, case.longest_ms, case.min_lease_ms)
+        lease_ms = _round_up(max(3 * MINUTE, MARGIN * needed_ms))
         cost = "A job that is held for longer than that will run twice, including any that is delayed."
         return _set_duration("Shorten the lease to {}", "lease", lease_ms, cost)
     cost = "The worker has to keep sending heartbeats, and a redelivered job may repeat its side effect."
@@ -227,11 +243,24 @@ def _ack_after_work(case: Case) -> Fix:
 
 
 def _lengthen_grace(case: Case) -> Fix | None:
-    grace_ms = _round_up(MARGIN * case.longest_ms)
-    if not case.settings.grace_ms < grace_ms <= MAX_GRACE_MS:
+    grace_ms = case.with_margin("grace", case.longest_ms, MAX_GRACE_MS)
+    if not grace_ms or grace_ms <= case.settings.grace_ms:
         return None
     cost = "Deploys take longer, and your platform has to wait that long before it kills the worker."
-    return _set_duration("Give running jobs {} to finish in a deploy", "grace", grace_ms, cost)
+    fix = _set_duration("Give running jobs {} to finish in a deploy", "grace", grace_ms, cost)
+    # It's the platform that kills a worker, so a longer timeout in the worker alone would change nothing.
+    option = case.setup.product.options.get("grace")
+    own = f"`{option.spell(FIELDS['grace'], fix.changes['grace'])}`, with more than that for " if option else ""
+    return fix._replace(how={case.setup.preset: own + PLATFORM_GRACE} if case.setup.preset else {})
+
+
+def _requeue_on_shutdown(case: Case) -> Fix:
+    how = {
+        "sidekiq": f"`timeout (-t)` a few seconds below {PLATFORM_GRACE}",
+        "sqs": "`ChangeMessageVisibility` with a timeout of 0",
+    }
+    cost = "An interrupted job starts again from the beginning, so it has to be idempotent."
+    return Fix("Requeue unfinished jobs before the worker is killed", {"after_grace": "requeue"}, cost, how)
 
 
 def _restart_workers(case: Case) -> Fix | None:
@@ -255,10 +284,38 @@ def _lengthen_timeout(case: Case) -> Fix | None:
     healthy = [each for each in case.settings.job_types if not capacity.may_be_hung(case.result, each)]
     longest_ms = max(capacity.totals_of(case.result, each).longest_ms for each in healthy)
     needed_ms = longest_ms * (case.batch_rounds if case.has("batch-timeout") else 1)
-    if needed_ms <= (case.settings.timeout_ms or 0):
+    timeout_ms = case.with_margin("timeout", needed_ms)
+    if not timeout_ms or needed_ms <= (case.settings.timeout_ms or 0):
         return None
-    cost = "A hung job holds its slot for that long."
-    return _set_duration("Raise the job timeout to {}", "timeout", _round_up(MARGIN * needed_ms), cost)
+    return _set_timeout(case, "Raise the job timeout to {}", timeout_ms, "A hung job holds its slot for that long.")
+
+
+def _set_timeout(case: Case, title: str, timeout_ms: int, cost: str) -> Fix:
+    fix = _set_duration(title, "timeout", timeout_ms, cost)
+    if not case.setup.product.lease_covers_timeout or timeout_ms <= (case.settings.lease_ms or 0):
+        return fix
+    lease_ms = _round_up(MARGIN * timeout_ms)
+    title = f"{fix.title}, with a lease of {format_duration(lease_ms)} to cover it"
+    return Fix(title, {**fix.changes, "lease": duration_to_text(lease_ms)}, cost)
+
+
+def _split_jobs(case: Case) -> Fix | None:
+    """Split the jobs that are too long for any timeout that the product allows."""
+    job_type, limit_ms = max(case.settings.job_types, key=lambda each: each.duration_ms), case.settings.timeout_ms or 0
+    if case.with_margin("timeout", case.longest_ms) or limit_ms < SECOND:
+        return None
+    if job_type.every_ms or capacity.may_be_hung(case.result, job_type):
+        return None
+    parts = math.ceil(MARGIN * capacity.totals_of(case.result, job_type).longest_ms / limit_ms)
+    part_ms = math.ceil(job_type.duration_ms / parts / SECOND) * SECOND
+    changes = {"jobs": str(job_type.jobs * parts), "duration": duration_to_text(part_ms)}
+    if rate := job_type.rate:
+        changes["rate"] = FIELDS["rate"].kind.format(rate._replace(events=rate.events * parts))
+    return Fix(
+        f"If the work can be divided, split each job into jobs of {format_duration(part_ms)}",
+        {case.prefix(job_type) + name: text for name, text in changes.items()},
+        "It takes a code change, and the parts can run in any order.",
+    )
 
 
 def _add_timeout(case: Case) -> Fix:
@@ -266,7 +323,7 @@ def _add_timeout(case: Case) -> Fix:
     longest_ms = max(capacity.totals_of(case.result, each).longest_ms for each in healthy)
     timeout_ms = _round_up(max(30 * SECOND, 3 * longest_ms))
     cost = "Jobs that reach the timeout fail, even if they were only slow."
-    return _set_duration("If those jobs are hung, kill them after {}", "timeout", timeout_ms, cost)
+    return _set_timeout(case, "If those jobs are hung, kill them after {}", timeout_ms, cost)
 
 
 def _enqueue_after_commit(case: Case) -> Fix:
@@ -601,6 +658,7 @@ REMEDIES = (
     Remedy(_listen_on_queue, ("wrong-queue",)),
     Remedy(_start_workers, ("no-workers",)),
     Remedy(_lengthen_grace, ("deploy",)),
+    Remedy(_requeue_on_shutdown, ("deploy",), ("lost", "slow-recovery")),
     Remedy(_ack_after_work, ("early-ack",), accepts=("duplicated",)),
     Remedy(_stop_blocking, BLOCKED),
     Remedy(_add_heartbeat, ("running", "unnoticed")),
@@ -622,6 +680,7 @@ REMEDIES = (
     Remedy(_forget_ids, ("id-reused",)),
     Remedy(_retry_conflicts, ("conflict",)),
     Remedy(_lengthen_timeout, ("timeout", "batch-timeout")),
+    Remedy(_split_jobs, ("timeout",)),
     Remedy(_enqueue_after_commit, ("not-found",)),
     Remedy(_limit_concurrency, ("rate-limit",)),
     Remedy(_limit_rate, ("rate-limit",)),

@@ -69,6 +69,8 @@ class Product:
     """The longest durations. They also rule out "never"."""
     workarounds: Mapping[str, str] = field(default_factory=dict)
     """Settings that the product lacks but that its users can build. Each text completes "You have to ..."."""
+    lease_covers_timeout: bool = False
+    """Whether the lease has to be at least as long as the job timeout. Fixes keep to this."""
     traits: Traits = field(default_factory=Traits)
 
 
@@ -146,6 +148,8 @@ SIDEKIQ = Product(
     summary="Runs 5 threads and removes a job from Redis when it's fetched. Retries 25 times over about 3 weeks, "
     "adding up to 10 s of jitter for each failure so far, and requeues unfinished jobs 25 s into a shutdown.",
     leaves_out="Unique jobs and the polling delay for scheduled jobs aren't modeled. "
+    "If your platform kills the process sooner, as Docker does after 10 s, enter that as the grace period and choose "
+    "“Killed”. "
     "Acking after the work stands for Sidekiq Pro's super_fetch. Here it recovers a job within a minute, "
     "but the real one also waits for a process to start.",
     defaults=_settings(
@@ -163,6 +167,7 @@ SIDEKIQ = Product(
         "attempts": Option("retry", offset=-1),
         "retry": Option("sidekiq_retry_in"),
         "grace": Option("timeout (-t)", "s"),
+        "after_grace": Option("timeout (-t)", hint="killed if SIGKILL comes before -t"),
         "listen": Option("queues (-q)"),
     },
     missing=(
@@ -208,6 +213,7 @@ SQS = Product(
     choices={"dedup_window": ("0s", "5m")},
     maximums={"lease": "12h", "expiry": "14d", "delay": "15m", "timeout": "15m", "backoff_cap": "12h"},
     workarounds={"retry": "set each delay with ChangeMessageVisibility"},
+    lease_covers_timeout=True,  # https://docs.aws.amazon.com/lambda/latest/dg/services-sqs-configure.html
     traits=Traits(always_deduplicates=False),
 )
 

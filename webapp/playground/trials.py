@@ -10,6 +10,7 @@ from itertools import islice
 from typing import NamedTuple
 
 from lessons.authoring.params import ValidationError
+from lessons.playground.broker import STILL_AT_WORK
 from lessons.playground.results import Result
 from lessons.playground.settings import Settings
 from lessons.playground.simulation import TooManyEventsError, simulate
@@ -93,7 +94,12 @@ class Run:
     def unwanted(self) -> list[Finding]:
         """The problems that aren't the known price of the first fix. A follow-up has to help without one."""
         accepted = self.applied[0][0].accepts if self.applied else ()
-        return [finding for finding in self.problems.values() if finding.kind not in accepted]
+        # A lease that expires on a healthy worker can be avoided, so it's never a fair price.
+        return [
+            finding
+            for finding in self.problems.values()
+            if finding.kind not in accepted or finding.reasons.keys() & set(STILL_AT_WORK)
+        ]
 
     @property
     def harm(self) -> int:

@@ -199,3 +199,47 @@ def test_sidekiqs_own_jitter_gets_a_rate_limited_burst_through():
 def test_attempts_outlast_an_outage_even_for_jobs_that_draw_short_delays(query):
     first = Report(f"preset=celery&{query}").offers[0]
     assert Report(first.query).result.counts.dead == 0
+
+
+def test_sidekiq_killed_by_its_platform_is_told_to_change_the_platforms_limit_or_stop_before_it():
+    report = Report("preset=sidekiq&jobs=5&duration=20s&deploy_at=5s&grace=10s&after_grace=kill")
+    assert report.changes[:2] == [{"grace": "30s"}, {"after_grace": "requeue"}]
+    assert all("stop_grace_period" in offer.steps[0].config for offer in report.offers[:2])
+
+
+@pytest.mark.parametrize(
+    ("query", "changes"),
+    [
+        ("preset=sqs&duration=11m&timeout=5m&lease=30m&attempts=3", {"timeout": "15m"}),
+        ("preset=sqs&duration=9h&lease=1h&attempts=3", {"lease": "12h"}),
+        ("preset=celery&duration=50m&deploy_at=1m", {"grace": "1h"}),
+    ],
+)
+def test_value_that_only_fits_without_its_full_margin_is_still_offered(query, changes):
+    assert changes in Report(query).changes
+
+
+def test_job_that_is_too_long_for_lambda_is_split():
+    report = Report("preset=sqs&duration=20m&timeout=15m&lease=90m&attempts=3")
+    assert (report.changes[0], report.offers[0].status) == ({"jobs": "2", "duration": "10m"}, "good")
+
+
+def test_late_acks_come_with_a_lease_that_covers_the_job():
+    counts = Report(Report("preset=celery&duration=3h&crash_at=1h").offers[0].query).result.counts
+    assert (counts.done, counts.effects) == (1, 1)
+
+
+@pytest.mark.parametrize(
+    "query",
+    [
+        "jobs=10&duration=40s&workers=1&prefetch=9&timeout=1m&lease=6m&attempts=3",
+        "duration=45s&timeout=5m",
+        "fail_first=1&timeout=5m&lease=30m",
+    ],
+)
+def test_lambda_is_never_told_to_use_a_lease_below_its_timeout(query):
+    offers = [offer for offer in Report(f"preset=sqs&{query}").offers if "idempotency" not in offer.title]
+    assert offers
+    for offer in offers:
+        settings = parse_setup(offer.query).settings
+        assert settings.lease_ms >= settings.timeout_ms
