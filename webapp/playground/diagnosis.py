@@ -68,11 +68,12 @@ def _remark_on_run(result: Result) -> Iterator[Remark]:
         explained.update(reasons)
         explanations = [explain(result, finding, reason) for reason in reasons]
         if explanations or finding.severity == "bad":
-            sentences = dict.fromkeys([*(each.text for each in explanations), explain_ending(result, finding)])
+            # Without this, the lesser reasons that are left would read as the whole story.
+            main_reason = max(finding.reasons, key=finding.reasons.__getitem__, default="")
+            opening = "" if main_reason in reasons else "The cause is the same."
+            texts = dict.fromkeys([opening, *(each.text for each in explanations), explain_ending(result, finding)])
             causes = dict.fromkeys(cause for each in explanations for cause in each.causes)
-            yield Remark(
-                finding.severity, finding.label, " ".join(sentences).strip() or "The reason is the same.", tuple(causes)
-            )
+            yield Remark(finding.severity, finding.label, " ".join(filter(None, texts)), tuple(causes))
 
 
 def _remark_on_settings(setup: Setup) -> Iterator[Remark]:

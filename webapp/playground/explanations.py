@@ -55,7 +55,7 @@ EXPLANATIONS: dict[str, tuple[str, str]] = {
         "delivered the job again.", "crash-before-ack",
     ),
     "poison": (
-        "A job crashes each worker that runs it, and that interrupts the worker's other jobs.", "job-kills-worker"
+        "A job crashes each worker that runs it, which also interrupts any other jobs there.", "job-kills-worker"
     ),
     "deploy": ("A deploy killed workers whose jobs outlasted the {grace} grace period.", "killed-during-deploy"),
     "interrupted:deploy": (
@@ -94,7 +94,10 @@ EXPLANATIONS: dict[str, tuple[str, str]] = {
         "The {timeout} timeout ended a run whose side effect happened anyway, and the retry repeated it.",
         "retry-after-timeout",
     ),
-    "batch": ("One job's failure failed its whole batch, including jobs that had finished or not yet started.", ""),
+    "batch": (
+        "One job's failure failed its whole batch, including jobs that had finished or not yet started.",
+        "retry-repeats-earlier-steps",
+    ),
     "batch-timeout": (
         "The {timeout} timeout applies to a whole batch, and a batch needed longer. {batch_fate}", "job-timeout"
     ),
@@ -105,6 +108,7 @@ EXPLANATIONS: dict[str, tuple[str, str]] = {
     ),
     "outage": ("The provider was down for {outage}, and rejected {calls}.", ""),
     "dead:outage": ("The attempts ran out before the {outage} outage ended.", "retries-end-before-outage"),
+    "outage-no-retries": ("The provider was down for {outage}, and a job gets only one attempt.", "no-retries"),
     "rapid-retries": (
         "The provider got {calls} while it was down, because retries never waited longer than {retry_delay}.",
         "no-backoff",
@@ -172,6 +176,7 @@ EXPLANATIONS: dict[str, tuple[str, str]] = {
     "behind-a-burst": ("Many other jobs were ahead of {job} for the same workers.", "behind-a-burst"),
     "nearly-full": ("The slots are {load} busy, which leaves almost nothing for catching up.", "too-few-workers"),
     "burst": ("More jobs were due at once than {all_slots} could start, so they took turns.", "too-few-workers"),
+    "redelivered": ("Most of that wait came from jobs being delivered again, not from the amount of work.", ""),
     "over-limit": (
         "Jobs arrive faster than the provider accepts calls, so no queue setting can keep up. Get a higher limit, or "
         "put more work into each call.", "over-rate-limit",
@@ -193,8 +198,7 @@ class Explanation(NamedTuple):
 
 def explain(result: Result, finding: Finding, reason: str) -> Explanation:
     """Return the explanation of one of a finding's reasons."""
-    key = f"{finding.kind}:{reason}"
-    template, causes = EXPLANATIONS[key if key in EXPLANATIONS else _refine(result, finding, reason)]
+    template, causes = EXPLANATIONS[_refine(result, finding, reason)]
     return Explanation(template.format_map(_values(result, finding, reason)), tuple(causes.split()))
 
 
@@ -220,6 +224,10 @@ def hopeless_types(result: Result) -> list[str]:
 def _refine(result: Result, finding: Finding, reason: str) -> str:
     """Return the key of the explanation that best fits a reason in this run."""
     settings = result.settings
+    if reason == "outage" and finding.kind == "dead" and settings.attempts == 1:
+        return "outage-no-retries"
+    if (key := f"{finding.kind}:{reason}") in EXPLANATIONS:
+        return key
     if reason == "running" and (settings.heartbeat_ms or 0) > (settings.lease_ms or 0):
         return "late-heartbeat"
     if reason == "error" and hopeless_types(result):

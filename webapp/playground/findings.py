@@ -71,7 +71,7 @@ def _share_of_lease(name: str, read_ms: Callable[[Result], int]) -> Measure:
 
 LOST = Measure("Lost jobs", lambda result: result.counts.lost)
 DROPPED = Measure("Dropped jobs", lambda result: result.counts.dropped)
-DUPLICATES = Measure("Duplicates", lambda result: result.reasons("duplicate").total())
+DUPLICATES = Measure("Repeated side effects", lambda result: result.reasons("duplicate").total())
 DEAD = Measure("Dead-lettered jobs", lambda result: result.counts.dead)
 EXPIRED = Measure("Expired jobs", lambda result: result.counts.expired)
 UNFINISHED = Measure("Unfinished jobs", lambda result: result.counts.unfinished)
@@ -257,6 +257,11 @@ def _why_waiting(result: Result, job_type: JobType | None = None) -> str:
     if _share_of_waiting(result, lambda _, frame: not all(up for up, _ in frame.pools)) > 0.25:
         return "workers-down"
     others = capacity.sharing_workers(result, job_type) if job_type else []
+    if job_type and result.counts.redeliveries:
+        slots = capacity.load_on(result, (job_type.queue,)).slots
+        all_work_ms = sum(capacity.work_ms(result, each) for each in (job_type, *others))
+        if 2 * all_work_ms < slots * capacity.totals_of(result, job_type).waits.max_ms:
+            return "redelivered"  # One run of every job would have taken less than half of the wait.
     if job_type and sum(capacity.work_ms(result, each) for each in others) > capacity.work_ms(result, job_type):
         slowest_ms = max(each.duration_ms for each in others)
         return "behind-long-jobs" if slowest_ms > max(MINUTE, job_type.duration_ms) else "behind-a-burst"

@@ -111,11 +111,13 @@ def _normalize(given: Mapping[str, str], preset: str, example: str) -> dict[str,
 
     texts = {}
     for name, field in FIELDS.items():
+        if name not in given:
+            continue
+        text = _add_unit(PRODUCTS[preset], name, given[name])
         try:
-            if name in given:
-                texts[name] = field.kind.format(field.kind.parse(_add_unit(PRODUCTS[preset], name, given[name])))
+            texts[name] = field.kind.format(field.kind.parse(text))
         except ValueError:
-            problems.append(params.invalid_value(name, given[name], field.allowed, field.label))
+            problems.append(params.invalid_value(name, text, field.allowed, field.label))
     if problems:
         raise params.ValidationError(tuple(problems))
     defaults = default_texts(preset)

@@ -243,3 +243,16 @@ def test_lambda_is_never_told_to_use_a_lease_below_its_timeout(query):
     for offer in offers:
         settings = parse_setup(offer.query).settings
         assert settings.lease_ms >= settings.timeout_ms
+
+
+def test_failed_batches_are_blamed_for_the_dead_letters_and_the_wait():
+    report = Report("preset=sqs&jobs=30&duration=2s&failure_rate=10&prefetch=9&lease=3m&timeout=30s&attempts=3")
+    duplicated, dead, late = report.diagnosis.remarks
+    assert "whole batch" in duplicated.text
+    assert dead.text.startswith("The cause is the same.")
+    assert "delivered again" in late.text
+    assert "too-few-workers" not in report.causes
+
+
+def test_single_attempt_in_an_outage_is_explained_as_having_no_retries():
+    assert Report("preset=celery&outage_for=1m").causes == ["no-retries"]

@@ -196,7 +196,7 @@ def test_durations_and_rates_can_be_written_out(client):
 def test_page_shows_the_status_and_its_cause_without_trying_fixes(soup, monkeypatch):
     monkeypatch.delattr(runs, "find_fixes")
     html = soup("/playground?preset=celery&delay=118m")
-    assert html.select_one("[data-testid=cause]")["href"] == "/troubleshoot/delayed-job-outlasts-lease"
+    assert html.select_one("[data-testid=cause]")["href"] == "/troubleshoot/delayed-job-outlasts-lease?with=celery"
     assert html.select_one("[data-testid=fixes] a")["href"] == "/playground/fixes?preset=celery&jobs=1&delay=118m#fixes"
 
 
@@ -206,7 +206,7 @@ def test_fix_shows_its_effect_cost_and_setting_and_links_to_the_fixed_run(client
     html = BeautifulSoup(response.text, "html.parser")
     fix = html.select_one("[data-testid=fix]")
     assert " ".join(fix.text.split()) == (
-        "Lengthen the lease to 3 h Duplicates: 1 → 0 In Celery: visibility_timeout = 10800 "
+        "Lengthen the lease to 3 h Repeated side effects: 1 → 0 In Celery: visibility_timeout = 10800 "
         "Cost: After a crash, jobs take up to 3 h to come back. Result: Done Apply"
     )
     assert soup(fix.a["href"]).select_one("[data-testid=outcome]")["data-status"] == "good"

@@ -96,6 +96,10 @@ def test_an_exception_that_no_page_names_is_found_by_its_words(error, cause):
     assert f"/troubleshoot/{cause}" in top_urls(error)
 
 
+def test_rqs_message_for_a_killed_job_finds_the_crash():
+    assert "/troubleshoot/job-kills-worker" in top_urls("Work-horse terminated unexpectedly")
+
+
 @pytest.mark.parametrize(
     ("query", "headings"),
     [
