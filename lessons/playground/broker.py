@@ -16,7 +16,7 @@ from lessons.playground.event_loop import EventLoop, Timer
 from lessons.playground.jobs import Job, Ledger
 from lessons.playground.monitor import Monitor
 from lessons.playground.results import Event, ExpiryReason, JobView, QueueView
-from lessons.playground.settings import DAY, JITTER_SHARES, UNLIMITED, Settings
+from lessons.playground.settings import DAY, JITTER_SHARES, SECOND, UNLIMITED, Settings
 from lessons.reference.backoff import Backoff, round_half_up
 from lessons.reference.hardened_queue import Duplicate, HardenedQueue, Policy
 from lessons.reference.job_queue import QueueOptions
@@ -86,7 +86,7 @@ def make_backoff(settings: Settings, random: Random) -> Backoff:
     def delay_ms(failures: int) -> int:
         random_share = JITTER_SHARES[settings.jitter]
         spread_ms = settings.traits.retry_spread_ms * failures
-        extra_ms = random.randrange(spread_ms) if spread_ms else 0
+        extra_ms = random.randrange(0, spread_ms, SECOND) if spread_ms else 0
         return round_half_up(settings.retry_delay_ms(failures) * (1 - random_share * random.random())) + extra_ms
 
     return delay_ms

@@ -91,7 +91,7 @@ class Traits:
     releases_on_shutdown: bool = True
     """Whether a stopping worker gives back its unstarted jobs at once. If not, it only does so on a clean exit."""
     retry_spread_ms: int = 0
-    """The most that is added at random to a retry delay, for each failure so far."""
+    """The most that is added at random to a retry delay, in whole seconds, for each failure so far."""
 
 
 @dataclass(frozen=True)
