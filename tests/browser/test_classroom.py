@@ -130,6 +130,34 @@ def test_a_plan_made_from_a_chapter_survives_a_restart_and_is_taught_from_anothe
     expect(speaker.locator(".choice.correct .count b")).to_have_text(["1", "0", "1"])
 
 
+@pytest.mark.parametrize("button", ["Save", "Present", "Start a class"])
+def test_the_editor_keeps_its_text_when_the_server_cannot_be_reached(open_page, button):
+    page = open_page("/teach/plans/new", errors=("net::ERR_",))
+    page.locator("#plan").fill(PLAN)
+    expect(page.locator("#preview")).to_contain_text("Write the function.")
+    page.context.set_offline(True)
+    page.get_by_role("button", name=button).click()
+
+    expect(page.locator("#status")).to_contain_text("Can't reach the server")
+    expect(page.locator("#plan")).to_have_value(PLAN)
+    expect(page.locator("#plan-form")).to_have_attribute("data-unsaved", "")
+
+
+def test_the_second_of_two_editors_is_asked_before_replacing_the_plan(open_page):
+    office = open_page("/teach/plans/new")
+    office.get_by_role("button", name="Save").click()
+    expect(office.locator("#save-state")).to_have_text("Saved")
+    home = open_page(office.url, errors=("409",))
+    office.locator("#plan").fill(PLAN)
+    office.get_by_role("button", name="Present").click()
+    expect_phase(office, "lobby")
+    home.locator("#plan").fill("From home")
+    home.get_by_role("button", name="Save").click()
+
+    expect(home.get_by_role("alert")).to_contain_text("changed in another window")
+    expect(home.locator("#plan")).to_have_value("From home")
+
+
 def test_a_chapter_can_be_presented_with_the_keyboard_and_without_a_class(open_page, violations):
     page = open_page("/redelivery")
     page.get_by_role("link", name="Teach this chapter").click()

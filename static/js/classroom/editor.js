@@ -1,6 +1,7 @@
 // The plan editor: a preview that follows the text, and buttons that edit the text.
 
 import { showStatus } from "../lib/status.js";
+import { submitForm } from "./requests.js";
 
 const PREVIEW_DELAY_MS = 500;
 const TEMPLATES = {
@@ -11,7 +12,6 @@ const form = document.querySelector("#plan-form");
 const text = document.querySelector("#plan");
 const preview = document.querySelector("#preview");
 const saveState = document.querySelector("#save-state");
-let isUnsaved = "unsaved" in form.dataset;
 let hasCursor = false;
 let timer;
 let request;
@@ -73,7 +73,7 @@ function insertItem([before, placeholder, after]) {
 }
 
 text.addEventListener("input", () => {
-  isUnsaved = true;
+  form.dataset.unsaved = "";
   document.querySelector("h1").textContent = title() || "Untitled class";
   saveState.textContent = "Unsaved changes";
   saveState.classList.remove("good");
@@ -114,13 +114,13 @@ function download() {
   URL.revokeObjectURL(link.href);
 }
 
-form.addEventListener("submit", (event) => {
-  if (event.submitter?.value === "download") {
-    event.preventDefault();
-    download();
-  } else {
-    isUnsaved = false;
-  }
+form.addEventListener("submit", async (event) => {
+  const action = event.submitter?.value;
+  if (action === "start") return; // start.js handles this one.
+  event.preventDefault();
+  if (action === "download") return download();
+  const saved = await submitForm(form, event.submitter);
+  if (saved) location.assign(saved.location);
 });
 
-addEventListener("beforeunload", (event) => isUnsaved && event.preventDefault());
+addEventListener("beforeunload", (event) => "unsaved" in form.dataset && event.preventDefault());

@@ -1,3 +1,5 @@
+import { showStatus } from "../lib/status.js";
+
 // Resolves to the response's status and JSON. Rejects if the server is unreachable.
 export async function post(url, fields, { timeoutMs = 5_000 } = {}) {
   const response = await fetch(url, {
@@ -7,4 +9,19 @@ export async function post(url, fields, { timeoutMs = 5_000 } = {}) {
     signal: AbortSignal.timeout(timeoutMs),
   });
   return { ok: response.ok, status: response.status, data: await response.json() };
+}
+
+// Sends a form without leaving the page, because a browser's error page would lose the form's text.
+// Resolves to the response's JSON on success. Otherwise it tells the user what went wrong, and resolves to null.
+export async function submitForm(form, submitter) {
+  const fields = new FormData(form, submitter);
+  const response = await post(form.getAttribute("action"), fields, { timeoutMs: 60_000 }).catch(() => null);
+  if (!response?.ok && !response?.data.problems) {
+    showStatus(response?.data.message ?? "Can't reach the server. Try again.");
+    return null;
+  }
+  delete form.dataset.unsaved;
+  if (response.ok) return response.data;
+  form.submit(); // The server's own page shows the problems next to the text.
+  return null;
 }

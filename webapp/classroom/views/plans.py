@@ -14,7 +14,7 @@ from webapp.classroom.models import Plan
 from webapp.classroom.preview import render_preview
 from webapp.classroom.repository.saved_plans import SavedPlan, StalePlanError
 from webapp.classroom.views import _editor
-from webapp.classroom.views._forms import read_choice, read_integer, start_class
+from webapp.classroom.views._forms import read_choice, read_integer, respond, start_class
 from webapp.db import DatabaseUnavailable
 from webapp.http.exceptions import BadRequestError
 from webapp.http.urls import link, root
@@ -60,9 +60,8 @@ def save(plan_id: str) -> str | Response:
     _save(plan)
     if action == "start":
         return start_class(_editor.parse_or_show_editor(plan_library.get_saved(plan.id)), plan.id)
-    if action == "save":
-        return redirect(url_for(".edit", plan_id=plan.id), 303)
-    return redirect(url_for(f".{action}", name=plan.id), 303)
+    url = url_for(".edit", plan_id=plan.id) if action == "save" else url_for(f".{action}", name=plan.id)
+    return respond(url, location=url)
 
 
 @bp.post("/preview")
