@@ -8,7 +8,7 @@ from urllib.parse import parse_qsl, urlsplit
 from flask import render_template
 from markupsafe import Markup
 from werkzeug.datastructures import MultiDict
-from werkzeug.exceptions import NotFound
+from werkzeug.exceptions import BadRequest, NotFound
 
 from lessons.authoring import params
 from lessons.authoring.diagram import Diagram
@@ -100,6 +100,8 @@ def resolve(url: str) -> Location:
         return _resolve(*_split(url))
     except (NotFoundError, params.ValidationError) as error:
         raise InvalidLocationError(" ".join(str(error).split()).rstrip(".")) from error
+    except BadRequest as error:  # The run is too large.
+        raise InvalidLocationError(str(error.description).rstrip(".")) from error
     except (ValueError, NotFound) as error:
         raise InvalidLocationError(not_a_page) from error
 
@@ -175,7 +177,7 @@ def _resolve(path: str, query: MultiDict[str, str]) -> Location:
     slugs = [chapter.slug for chapter in contents.chapters_and_deep_dives()]
     if slug not in slugs:
         raise NotFoundError(
-            f'A plan can only show chapters, exercises, /build and the playground, not "{params.truncate(slug)}". '
+            f'A plan can only show chapters, exercises, /build and the playground, not "/{params.truncate(slug)}". '
             f"The chapters are: {', '.join(slugs)}."
         )
     chapter = find_chapter(slug)

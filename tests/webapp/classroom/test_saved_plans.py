@@ -6,6 +6,7 @@ from contextlib import closing
 
 import pytest
 from bs4 import BeautifulSoup
+from werkzeug.exceptions import ServiceUnavailable, TooManyRequests
 
 from lessons.catalog import contents
 from webapp.classroom import lesson_plans, plan_library
@@ -13,6 +14,7 @@ from webapp.classroom.repository import rooms, saved_plans
 from webapp.db import DatabaseUnavailable, migrations
 from webapp.db.connect import open_database
 from webapp.db.copy import copy_database
+from webapp.runs import workers
 
 TEXT = "Monday ₦\n\n5 /redelivery\nSecret notes\n2 slide\n? Who acks?\n- The queue\n- [x] The worker\n"
 
@@ -130,6 +132,35 @@ def test_the_text_comes_back_whenever_it_cannot_be_saved(author, client, monkeyp
         (403, TEXT),
         (503, TEXT),
     ]
+
+
+@pytest.mark.parametrize(
+    ("error", "message"),
+    [
+        (workers.TooLargeError("This run is too large"), "Line 2 has an invalid URL. This run is too large."),
+        (ServiceUnavailable("The server is busy."), "The server is busy."),
+        (TooManyRequests("Too many runs are waiting."), "Too many runs are waiting."),
+    ],
+)
+def test_a_run_that_cannot_be_recorded_does_not_lock_its_plan_out_of_the_editor(author, monkeypatch, error, message):
+    def fail(*args, **kwargs):
+        raise error
+
+    monkeypatch.setattr(workers, "run_in_worker", fail)
+    text = "Plan\n5 /retries/crowd?jobs=997"
+    url = save_new(author, text)
+
+    for response in (author.get(url), author.post(url, data={"plan": text + " ", "version": 0})):
+        assert editor_text(response).strip() == text
+        assert message in page(response).select_one("#preview").text
+
+
+def test_a_visitors_text_is_sent_back_without_being_parsed(client, monkeypatch):
+    monkeypatch.setattr(lesson_plans, "split_blocks", None)
+    url = f"/teach/plans/{plan_library.create_draft('').id}"
+
+    for action in ("save", "preview"):
+        assert editor_text(client.post(url, data={"plan": TEXT, "version": 0, "action": action})) == TEXT
 
 
 def test_a_downloaded_plan_can_be_uploaded_again_after_it_is_deleted(author):

@@ -2,6 +2,8 @@
 
 from typing import Any
 
+from werkzeug.exceptions import ServiceUnavailable, TooManyRequests
+
 from lessons.authoring import params
 from webapp.classroom import auth, lesson_plans, poll_questions
 from webapp.classroom.models import Plan
@@ -13,13 +15,15 @@ TEMPLATE = "classroom/editor.html"
 
 
 def build_context(plan: SavedPlan) -> dict[str, Any]:
-    """Return the context of the editor's template. Only instructors get a preview, because it records runs."""
-    return {
-        "plan": plan,
-        "summary": lesson_plans.summarize(plan.text),
-        "preview": render_preview(plan.text) if auth.may_teach() else "",
-        "quiz_names": poll_questions.list_quiz_names(),
-    }
+    """Return the context of the editor's template. Only an instructor's text is parsed, because that can be slow."""
+    context = {"plan": plan, "plan_title": "Your plan", "quiz_names": poll_questions.list_quiz_names()}
+    if auth.may_teach():
+        context["plan_title"] = lesson_plans.summarize(plan.text).title
+        try:
+            context["preview"] = render_preview(plan.text)
+        except (ServiceUnavailable, TooManyRequests) as error:  # The instructor must still be able to reach the text.
+            context["preview"] = f"There is no preview right now. {error.description}"
+    return context
 
 
 def parse_or_show_editor(plan: SavedPlan) -> Plan:
