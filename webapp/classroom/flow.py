@@ -98,12 +98,12 @@ class RoundSummary:
     """How the latest round of the current poll went.
 
     `turnout` is the number of votes per student present. `correct_share` is the fraction of correct votes, or None if
-    there are no votes or the question has no correct answer. `leader` is the letter with the most votes, if any.
+    there are no votes or the question has no correct answer. `leaders` are the letters with the most votes.
     """
 
     turnout: float
     correct_share: float | None
-    leader: str | None = None
+    leaders: tuple[str, ...] = ()
 
 
 def available_moves(plan: Plan, state: State, votes: RoundSummary, now: int, is_blank: bool = False) -> dict[str, Move]:
@@ -149,6 +149,9 @@ def advise(plan: Plan, state: State, votes: RoundSummary) -> str:
     if votes.turnout < MIN_TURNOUT:
         return "Less than half of the class has voted. Press Back to reopen the vote."
     if _is_crash_vote(plan, state):
+        if len(votes.leaders) > 1:
+            *others, last = votes.leaders
+            return f"{', '.join(others)} and {last} are tied. Next plays {others[0]}, or you can reopen the vote."
         return "Ask someone who chose the winning option what they expect, then play it."
     if state.round > 1 or votes.correct_share is None:
         return ""
@@ -236,7 +239,7 @@ def _leave_question(plan: Plan, state: State, votes: RoundSummary) -> Move:
     item = state.find_item(plan)
     if item.question and item.question.crash_runs:
         most_eventful = max(item.question.crash_runs, key=lambda run: len(run.stops))
-        letter = votes.leader or item.question.correct_letter or most_eventful.letter
+        letter = votes.leaders[0] if votes.leaders else item.question.correct_letter or most_eventful.letter
         return Move(f"Play crash {letter}", _play_crash(item.question, state, letter))
     if item.question and item.question.shown_at == state.step:
         return Move("Reveal the results", _with_poll(state, "results", settled=True))

@@ -26,10 +26,11 @@ class Tally:
         """Return the votes per letter in a round."""
         return self.rounds.get(round, Counter())
 
-    def leader(self, round: int) -> str | None:
-        """Return the letter with the most votes in a round, or None without votes. The earlier letter wins a tie."""
+    def leaders(self, round: int) -> tuple[str, ...]:
+        """Return the letters with the most votes in a round, in order: several in a tie, and none without votes."""
         counts = self.counts(round)
-        return max(sorted(counts), key=counts.__getitem__) if counts.total() else None
+        most = max(counts.values(), default=0)
+        return tuple(sorted(letter for letter, count in counts.items() if count == most > 0))
 
     def correct_share(self, question: PollQuestion, round: int) -> float | None:
         """Return the fraction of correct votes in a round, or None without votes or without a correct answer."""

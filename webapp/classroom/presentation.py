@@ -11,8 +11,8 @@ def list_screens(plan: Plan, crash: str | None = None) -> list[flow.State]:
     """
     states = [flow.State()]
     while (state := states[-1]).phase != "wrap_up":
-        leader = crash[-1] if crash and crash[:-1] == str(state.item + 1) else None
-        votes = flow.RoundSummary(turnout=1, correct_share=None, leader=leader)
+        leaders = (crash[-1],) if crash and crash[:-1] == str(state.item + 1) else ()
+        votes = flow.RoundSummary(turnout=1, correct_share=None, leaders=leaders)
         states.append(flow.available_moves(plan, state, votes, now=0)["next"].state)
     return [state for state in states if _needs_screen(plan, state)]
 

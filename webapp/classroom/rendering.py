@@ -76,7 +76,7 @@ def _build_screen_context(plan: Plan, state: flow.State, view: View, tally: Tall
         "plan": plan,
         "state": state,
         "item": item,
-        "is_class_choice": state.poll.crash is not None and state.poll.crash == tally.leader(state.round),
+        "is_class_choice": tally.leaders(state.round) == (state.poll.crash,),
         "shows_listing": bool(item.question and item.question.listing) and not state.step and state.is_in_item,
         "poll": visible_results(view, item.question, state, tally) if item.question and in_poll else None,
         "stage": _render_stage(root(), url, panel, is_voting) if shows_run and view != "remote" else "",

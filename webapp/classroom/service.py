@@ -76,7 +76,7 @@ def take_snapshot(room_id: str) -> Snapshot:
         share = tally.correct_share(question, room.state.round) if question else None
         attendance = rooms.count_students(connection, room.id, now())
         turnout = tally.counts(room.state.round).total() / max(attendance.present, 1)
-        votes = flow.RoundSummary(turnout, share, tally.leader(room.state.round))
+        votes = flow.RoundSummary(turnout, share, tally.leaders(room.state.round))
         return Snapshot(
             room=room,
             attendance=attendance,

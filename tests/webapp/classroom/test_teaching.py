@@ -461,6 +461,19 @@ def test_the_projector_plays_the_winning_crash_and_then_one_that_reaches_the_goa
     assert question.option("C").feedback.startswith("2 receipts")
 
 
+@pytest.mark.parametrize(("answers", "is_tie"), [("DB", True), ("DBB", False)])
+def test_a_tied_crash_vote_is_not_called_the_choice_of_the_class(open_class, answers, is_tie):
+    classroom = open_class("5 /redelivery two-receipts")
+    classroom.advance_to("voting")
+    for answer in answers:
+        classroom.vote(classroom.join(), answer)
+    classroom.press()
+
+    assert ("B and D are tied" in classroom.page("speaker")) == is_tie
+    classroom.press()
+    assert ("Crash B:" if is_tie else "The class chose B:") in classroom.page("projector")
+
+
 def test_back_from_the_next_item_returns_to_the_crash_that_was_played(open_class):
     classroom = open_class("5 /redelivery/ack-early where-to-crash\n1 /recap")
     while classroom.room.state.item == 0:
