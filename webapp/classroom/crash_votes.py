@@ -28,7 +28,10 @@ def list_prompts(run: Run | None) -> dict[str, str]:
 
 
 def build_vote(name: str, run: Run) -> PollQuestion:
-    """Return one of the votes in `list_prompts`. An option is correct if its run reaches the goal, so none may be."""
+    """Return one of the votes in `list_prompts`. An option is correct if its run reaches the goal.
+
+    Without a goal, an option is correct if its run ends badly, so a vote on safe code has no correct option.
+    """
     goal = _find_goals(run).get(name)
     settings = replace(run.params, **goal.solution) if goal else run.params
     listing = your_turn.crash_listing(view_at(get_run(run.scenario, settings)))
@@ -54,9 +57,15 @@ def is_reached_by_one_crash(goal: Goal) -> bool:
 
 
 def _find_goals(run: Run) -> dict[str, Goal]:
+    """Return the goals that a crash can reach with this run's settings. Other scenes may have other settings."""
     chapter = contents.chapter_of(run.scenario)
     scenes = [scene for scene in chapter.scenes if scene.scenario is run.scenario] if chapter else []
-    return {goal.id: goal for scene in scenes for goal in scene.goals if is_reached_by_one_crash(goal)}
+    goals = (goal for scene in scenes for goal in scene.goals if is_reached_by_one_crash(goal))
+    return {
+        goal.id: goal
+        for goal in goals
+        if goal.is_reached(get_run(run.scenario, replace(run.params, **goal.solution)).end)
+    }
 
 
 def _build_crash_run(letter: str, run: Run) -> CrashRun:

@@ -128,6 +128,14 @@ def test_always_voting_for_one_letter_does_not_pay_in_a_bundled_plan(name):
     assert max(wins.values()) <= len(questions) // 3 + 1
 
 
+def test_a_goal_is_offered_as_a_vote_only_if_a_crash_can_reach_it_with_these_settings():
+    url = "/idempotent-consumer/crash-between-writes"
+    (message,) = problems(f"5 {url} double-the-points")
+
+    assert "lose-the-points or where-to-crash" in message
+    assert lesson_plans.parse(f"5 {url}?writes=points-first double-the-points").items[0].question.correct_letter
+
+
 @pytest.mark.parametrize(
     ("pasted", "url"),
     [
