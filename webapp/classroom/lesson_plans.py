@@ -17,6 +17,7 @@ from webapp.classroom.models import Plan, PlanItem, PollQuestion
 from webapp.classroom.plan_syntax import (
     ITEM_SYNTAX,
     MAX_SCREEN_CHARACTERS,
+    URL_STARTS,
     Block,
     InvalidItemError,
     ItemLine,
@@ -164,7 +165,8 @@ def _resolve(block: Block) -> Entry:
     except InvalidItemError as error:
         entry.problem = _problem(block.line_number, f"is invalid. {error}")
     except InvalidLocationError as error:
-        entry.problem = _problem(block.line_number, f"has an invalid URL. {error}")
+        hint = ". If this line is a note, indent it" if block.line.startswith(URL_STARTS) else ""
+        entry.problem = _problem(block.line_number, f"has an invalid URL. {error}{hint}")
     except InvalidQuestionError as error:
         line_number = block.questions[-1].line_number if block.questions else block.line_number
         entry.problem = _problem(line_number, f"has an invalid question. {error}")

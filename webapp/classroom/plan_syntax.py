@@ -19,6 +19,7 @@ import re
 from dataclasses import dataclass, field, replace
 
 import mistune
+from mistune.plugins.table import render_table_cell
 
 from webapp.stage import highlight
 
@@ -33,6 +34,9 @@ class _SlideRenderer(mistune.HTMLRenderer):
         if info != "python":
             return super().block_code(code, info)
         return "<pre><code>{}</code></pre>\n".format("\n".join(line.html for line in highlight.of_text(code)))
+
+    def table_cell(self, text: str, align: str | None = None, head: bool = False) -> str:
+        return render_table_cell(self, text, head=head)  # Alignment is an inline style, which our CSP forbids.
 
 
 # The lesson's own renderer isn't used here, because its directives read source files.

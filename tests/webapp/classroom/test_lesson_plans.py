@@ -136,6 +136,19 @@ def test_a_goal_is_offered_as_a_vote_only_if_a_crash_can_reach_it_with_these_set
     assert lesson_plans.parse(f"5 {url}?writes=points-first double-the-points").items[0].question.correct_letter
 
 
+def test_a_link_in_the_notes_is_reported_with_the_way_to_keep_it():
+    text = "Title\n2 slide\n# Reading\n{}https://example.org/paper.pdf"
+
+    assert "indent it" in problems(text.format(""))[0]
+    assert lesson_plans.parse(text.format(" ")).items[0].notes == "https://example.org/paper.pdf"
+
+
+def test_a_table_on_a_slide_has_no_inline_styles():
+    (slide,) = lesson_plans.parse("Title\n2 slide\n# Costs\n> |a|b|\n> |:-|-:|\n> |1|2|").items
+
+    assert "<td>2</td>" in slide.html
+
+
 @pytest.mark.parametrize(
     ("pasted", "url"),
     [
