@@ -192,7 +192,8 @@ def request_spans(moment: Moment) -> list[Span]:
             return Span(label, tone="waiting", note="moved to the queue") if is_queued else Span(label)
         if any(activity == f"calls {getattr(step.fact, 'service', '')}" for step in failures):
             return Span(label, calls, "bad", "failed")
-        return Span(label, calls, "good")
+        is_in_progress = getattr(moment.fact, "activity", None) == activity
+        return Span(label, calls, "waiting" if is_in_progress else "good")
 
     return [
         span("Charge card", services.CHARGING),

@@ -34,6 +34,12 @@ def test_a_slow_pdf_only_delays_the_inline_response(name, waited_ms):
     assert responses(play(name, outage="none", pdf_ms=2_000)) == [(201, waited_ms)]
 
 
+def test_a_call_is_not_drawn_as_a_success_before_it_fails():
+    run = play("inline")
+    failure = run.end.steps(facts.CallFailed)[0].number
+    assert [request_spans(run.at(step))[2].tone for step in (failure - 1, failure)] == ["waiting", "bad"]
+
+
 def test_a_queued_receipt_survives_the_outage():
     run = play("queued")
     assert responses(run) == [(201, 10)]
