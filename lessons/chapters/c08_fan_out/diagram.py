@@ -29,8 +29,8 @@ def lay_out_rows() -> tuple[Layout, Layout]:
         y = row * 102
         wide |= {name: (148, y, 258, 98), worker: (462, y, 116, 98), role.service: (604, y, 196, 98)}
         y = 50 + row * 160
-        tall |= {name: (18, y, 172, 152), worker: (242, y, 118, 62), role.service: (198, y + 78, 162, 74)}
-        routes[f"checkout>{name}"] = [(6, 42), (6, y + 54), (18, y + 54)]
+        tall |= {name: (14, y, 180, 152), worker: (244, y, 116, 62), role.service: (198, y + 78, 162, 74)}
+        routes[f"checkout>{name}"] = [(3, 42), (3, y + 54), (14, y + 54)]
     return Layout(800, 302, wide), Layout(360, 522, tall, routes)
 
 
