@@ -10,7 +10,10 @@ EARNED = points_for(PAID.amount_kobo)
 QUESTIONS = [
     Question(
         name="who-credits-a-duplicate",
-        prompt="The message arrives again, and the naive consumer runs the same UPDATE. What does the database do?",
+        prompt=(
+            "The message arrives again, and the naive consumer repeats its UPDATE, which sets points = points + 204. "
+            "What does the database do?"
+        ),
         scenario="three-deliveries",
         ask_at="second-delivery",
         reveal_at="duplicate-skipped",
