@@ -140,7 +140,7 @@ def test_switching_layouts_keeps_the_passage_and_shows_its_run(open_page):
 def test_a_glossary_term_is_explained_in_place(open_page):
     page = open_page("/redelivery")
     page.get_by_role("link", name="lease", exact=True).first.click()
-    expect(page.get_by_label("Lease", exact=True)).to_be_visible()
+    expect(page.get_by_label("Lease", exact=True).filter(visible=True)).to_contain_text("job")
 
 
 def test_two_runs_play_side_by_side(open_page):
@@ -160,6 +160,29 @@ def test_on_a_phone_a_still_frame_starts_its_run_in_place_and_the_whole_frame_fi
     expect(scene.get_by_test_id("diagram").locator("svg.tall")).to_be_visible()
     for test_id in ("caption", "diagram", "play"):
         expect(scene.get_by_test_id(test_id)).to_be_in_viewport(ratio=1)
+
+
+def test_on_a_phone_a_scene_offers_the_controls_that_its_text_mentions(open_page):
+    page = open_page("/retries", viewport=PHONE)
+    scene = page.get_by_test_id("scene").filter(has_text="Tune the retries")
+    scene.get_by_role("link", name="Full", exact=True).click()
+
+    expect(scene.get_by_test_id("controls").get_by_text("Full")).to_have_attribute("aria-current", "true")
+    expect(scene.get_by_test_id("diagram")).to_be_in_viewport(ratio=1)
+
+
+@pytest.mark.parametrize("path", ["/redelivery", "/redelivery/compare"])
+def test_on_a_phone_the_page_scrolls_from_over_the_log(open_page, path):
+    page = open_page(path, viewport=PHONE)
+    page.locator(".panel-log").first.hover()
+    page.mouse.wheel(0, 2000)
+    expect(page.locator(".panel-log").first).not_to_be_in_viewport()
+
+
+def test_a_goal_keeps_its_controls_whichever_tab_is_open(open_page):
+    page = open_page("/dead-letters?tab=code")
+    scroll_to(page, "You're on call")
+    expect(page.get_by_role("link", name="Fix the template")).to_be_in_viewport(ratio=1)
 
 
 def test_the_lesson_works_without_javascript(open_page):

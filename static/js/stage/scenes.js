@@ -95,7 +95,7 @@ document.addEventListener("click", (event) => {
   select(link.closest(".scene"));
   if (sideBySide.matches) return;
   slot.scrollIntoView();
-  if (link.matches(".still")) slot.focus({ preventScroll: true });
+  if (link.closest(".still")) slot.focus({ preventScroll: true });
 });
 
 // Questions
@@ -151,8 +151,12 @@ function markGoals() {
   if (!reached.length) return;
   for (const goal of reached) goal.classList.add("reached");
   document.dispatchEvent(new CustomEvent("goal:reached"));
-  if (sideBySide.matches) feedback.scrollIntoView({ block: "nearest" });
-  else showStatus(feedback.querySelector(".reached")?.textContent ?? "Goal reached.");
+  if (sideBySide.matches) {
+    feedback.scrollIntoView({ block: "nearest" });
+  } else {
+    if (isInView(slot)) slot.scrollIntoView(); // The feedback above the stage may have pushed it under the message.
+    showStatus(feedback.querySelector(".reached")?.textContent ?? "Goal reached.");
+  }
 }
 
 function rememberPlace() {
