@@ -41,6 +41,8 @@ class Ledger:
         self.counts = Counts()
         self.peaks = Peaks()
         self.failed_jobs = 0
+        self.copies = 0
+        """The sum of every job's `copies`."""
         self._created = Counter[str]()
         self._done = Counter[str]()
         self._done_at_stop = self._done
@@ -60,6 +62,7 @@ class Ledger:
 
     def add_copy(self, job: Job) -> None:
         job.copies += 1
+        self.copies += 1
         if job.state not in ("unfinished", "done", "dead"):
             job.ending = None
             self._set_state(job, "unfinished")
@@ -67,6 +70,7 @@ class Ledger:
     def remove_copy(self, job: Job) -> None:
         """Forget one copy of a job. If that was the last, and the job has no result, it's lost."""
         job.copies -= 1
+        self.copies -= 1
         if not job.copies and job.state == "unfinished":
             self._set_state(job, job.ending or ("done" if job.effects else "lost"))
 

@@ -183,6 +183,8 @@ class Result:
     """A job that kept coming back because its acks were late, or ""."""
     cut_short: bool
     """Whether the run was stopped while jobs were still being retried or redelivered."""
+    last_job_ms: int
+    """The last moment at which a queue, a worker or the provider had a job."""
     tally: Counter[tuple[EventKind, str]]
     """How many times each notable event happened, by kind and reason."""
     peaks: Peaks

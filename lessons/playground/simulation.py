@@ -64,6 +64,7 @@ class Simulation:
             first += pool.workers
         self.workers = [worker for pool in self.pools for worker in pool.workers]
         self._backlog_area = 0
+        self._last_job_ms = 0
         self._arrival_samples: tuple[Frame, ...] = ()
         self._max_redeliveries = MAX_REDELIVERIES + MAX_REDELIVERIES_PER_JOB * self.expected_jobs
 
@@ -93,6 +94,7 @@ class Simulation:
             looping_job=self.broker.looping_job,
             cut_short=self._is_going_nowhere()
             or (self.loop.now_ms >= MAX_RUN_MS and self.ledger.counts.unfinished > 0),
+            last_job_ms=self._last_job_ms,
             tally=self.monitor.tally,
             peaks=self.ledger.peaks,
         )
@@ -145,6 +147,8 @@ class Simulation:
         if self.monitor.next_sample_ms < at_ms:
             self.monitor.sample_before(at_ms)
         self._backlog_area += self.broker.waiting * (at_ms - self.loop.now_ms)
+        if self.ledger.copies:
+            self._last_job_ms = at_ms
         self.loop.advance_to(at_ms)
 
     def _deploy(self) -> None:

@@ -43,10 +43,20 @@ def share_of_rate_limit(result: Result) -> float:
     return round(per_ms / limit.per_ms, 6) if limit else 0
 
 
+def lasting_workers(result: Result) -> list[int]:
+    """Return the number of workers in each pool, without those that crashed and are never restarted."""
+    if result.settings.restart_after_ms is None and result.reasons("crash"):
+        return [up for up, _ in result.final.pools]
+    return [pool.workers for pool in result.settings.pools]
+
+
 def load_on(result: Result, queues: tuple[str, ...], with_repeats: bool = True) -> Load:
     settings = result.settings
-    pools = [pool for pool in settings.pools if any(name in queues for name, _ in settings.subscriptions(pool))]
-    slots = sum(pool.workers * pool.slots for pool in pools)
+    slots = sum(
+        workers * pool.slots
+        for pool, workers in zip(settings.pools, lasting_workers(result), strict=True)
+        if any(name in queues for name, _ in settings.subscriptions(pool))
+    )
     busy = sum(demand(result, each, with_repeats) for each in settings.job_types if each.queue in queues)
     return Load(queues, busy, min(slots, len(queues)) if settings.ordered else slots)
 

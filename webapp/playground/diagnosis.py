@@ -4,14 +4,15 @@ from collections.abc import Iterator
 from typing import Literal, NamedTuple
 
 from lessons.playground.results import Frame, Result
+from lessons.simulation.durations import format_duration
 from webapp.playground.explanations import explain, explain_ending
-from webapp.playground.fields import FIELDS
+from webapp.playground.fields import FIELDS, JOB_TYPE_FIELDS
 from webapp.playground.findings import Severity, find_problems
 from webapp.playground.products import base_name
 from webapp.playground.settings_parser import Setup
 
 Status = Literal["good", "warning", "bad", "pending"]
-"""A "warning" is for a run that harmed no job but was late, wasteful, lucky or cut short."""
+"""A "warning" is for a run that harmed no job but was late, wasteful, lucky or cut short, or that ignored a setting."""
 
 
 class Remark(NamedTuple):
@@ -31,7 +32,7 @@ class Diagnosis(NamedTuple):
 
 def diagnose(setup: Setup, result: Result) -> Diagnosis:
     """Return the diagnosis of a finished run. It's only good if every job was done, once, in good time."""
-    remarks = (*_remark_on_run(result), *_remark_on_settings(setup))
+    remarks = (*_remark_on_run(result), *_remark_on_settings(setup), *_remark_on_unused(setup, result))
     for severity in ("bad", "warning"):
         if worst := next((remark for remark in remarks if remark.severity == severity), None):
             return Diagnosis(severity, worst.label, remarks)
@@ -93,4 +94,31 @@ def _remark_on_settings(setup: Setup) -> Iterator[Remark]:
                 "note",
                 f"Not built into {product.name}",
                 f"This run uses “{typed}”. To get that, you have to {workaround}.",
+            )
+
+
+def _remark_on_unused(setup: Setup, result: Result) -> Iterator[Remark]:
+    """Point out settings that no job was exposed to, since the run says nothing about them."""
+    settings = setup.settings
+    for prefix, fields in JOB_TYPE_FIELDS.items():
+        has_jobs = any(prefix + name in setup.typed for name in ("jobs", "rate", "every"))
+        if not has_jobs and (name := next((name for name in setup.typed if name in fields), None)):
+            yield Remark(
+                "warning",
+                f"No {setup.texts[f'{prefix}name']} jobs",
+                f"You entered “{describe_setting(name, setup.typed[name])}”, but that job type has no jobs. "
+                "Give it a number of jobs, an arrival rate or a schedule.",
+            )
+    outage_at_ms = settings.outage_at_ms if settings.outage_for_ms else None
+    for trouble, at_ms in {
+        "crash": settings.crash_at_ms,
+        "deploy": settings.deploy_at_ms,
+        "outage": outage_at_ms,
+    }.items():
+        if at_ms is not None and at_ms > result.last_job_ms > 0 and not result.cut_short:
+            yield Remark(
+                "warning",
+                f"The {trouble} missed every job",
+                f"The last job ended at {format_duration(result.last_job_ms)}, so this run doesn't test the {trouble} "
+                f"at {format_duration(at_ms)}. Move the {trouble} earlier, or keep jobs arriving for longer.",
             )

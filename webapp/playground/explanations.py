@@ -33,6 +33,10 @@ EXPLANATIONS: dict[str, tuple[str, str]] = {
         "A worker took {hold} to ack a job with a {lease} lease. The ack only came first because the queue's next "
         "check for expired leases wasn't due yet.", "lease-too-short",
     ),
+    "just-in-time": (
+        "An ack or a heartbeat came in the last millisecond of the {lease} lease. With any network delay, it would "
+        "have been too late.", "lease-too-short",
+    ),
     "held": (
         "The {lease} lease expired while a worker held a delayed job in memory. The lease has to cover both the delay "
         "and the wait for a free slot, which together took up to {hold}.", "delayed-job-outlasts-lease",
@@ -73,6 +77,7 @@ EXPLANATIONS: dict[str, tuple[str, str]] = {
         "their {lease} lease expires.", "lease-too-long",
     ),
     "workers-down": ("Workers were down after a crash or a deploy, and nothing took over their queues.", ""),
+    "never-restarted": ("A worker crashed and was never restarted.", ""),
 
     # Failed runs
     "error": ("Jobs ran and failed with an error {failed}.", ""),

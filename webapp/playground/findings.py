@@ -26,7 +26,7 @@ Severity = Literal["bad", "warning", "note"]
 # fmt: off
 Kind = Literal[
     "unserved", "lost", "dropped", "duplicated", "dead", "expired", "stuck", "cut-short", "starved", "backlog",
-    "over-limit", "failing", "crashes", "interrupted",
+    "over-limit", "nearly-full", "failing", "crashes", "interrupted",
     "close-call", "late", "slow-recovery", "slow-retry", "out-of-order", "handled",
 ]
 # fmt: on
@@ -69,6 +69,10 @@ def _share_of_lease(name: str, read_ms: Callable[[Result], int]) -> Measure:
     return Measure(f"{name}, as a share of the lease", read, "{:,}%".format)
 
 
+def _unrenewed_ms(result: Result) -> int:
+    return min(result.peaks.hold_ms, result.settings.heartbeat_ms or result.peaks.hold_ms)
+
+
 LOST = Measure("Lost jobs", lambda result: result.counts.lost)
 DROPPED = Measure("Dropped jobs", lambda result: result.counts.dropped)
 DUPLICATES = Measure("Repeated side effects", lambda result: result.reasons("duplicate").total())
@@ -83,7 +87,7 @@ CRASHES = Measure("Crashes", lambda result: result.reasons("crash").total())
 INTERRUPTED = Measure("Interrupted runs", lambda result: result.counts.interrupted)
 EXPIRED_LEASES = Measure("Expired leases", lambda result: result.counts.expired_leases)
 BLOCKED_SHARE = _share_of_lease("Longest block", lambda result: result.peaks.block_ms)
-HELD_SHARE = _share_of_lease("Longest time to ack", lambda result: result.peaks.hold_ms)
+UNRENEWED_SHARE = _share_of_lease("Longest time to an ack or a heartbeat", _unrenewed_ms)
 RECOVERY = Measure("Longest wait for a lease to expire", lambda result: result.peaks.recovery_ms, _rounded_duration)
 OVERSHOOT = Measure("Wait after the outage", lambda result: result.peaks.outage_overshoot_ms, _rounded_duration)
 RETRY_DELAY = Measure("Longest retry delay", lambda result: result.peaks.retry_delay_ms, _rounded_duration)
@@ -112,7 +116,7 @@ def find_problems(result: Result) -> list[Finding]:
         *_waste(result),
         *_close_calls(result),
         *_slow_returns(result),
-        *(() if backlog else _late_jobs(result)),
+        *(() if backlog else (*_late_jobs(result), *_little_headroom(result))),
     ]
     measured = {finding.measure for finding in findings}
     findings += _ordering(result, is_alone=not findings)
@@ -236,6 +240,8 @@ def _overload_reasons(result: Result, load: capacity.Load) -> Counter[str]:
     heaviest = max(settings.job_types, key=lambda each: capacity.demand(result, each) * (each.queue in load.queues))
     if settings.ordered and settings.slots > load.slots:
         return _because("ordered")
+    if capacity.lasting_workers(result) != [pool.workers for pool in settings.pools]:
+        return _because("overloaded", "never-restarted")
     if not _is_overloaded_anyway(result):
         return _because("overloaded", "repeats") + result.errors + result.reasons("duplicate")
     if capacity.may_be_hung(result, heaviest) and settings.timeout_ms is None:
@@ -313,10 +319,11 @@ def _close_calls(result: Result) -> Iterator[Finding]:
         yield Finding("close-call", "warning", f"{plural(needless.total(), 'lease')} expired", EXPIRED_LEASES, needless)
     elif not settings.lease_ms or result.counts.dead:
         return
-    elif settings.heartbeat_ms and result.peaks.block_ms > max(0, settings.lease_ms - settings.heartbeat_ms):
+    elif (unrenewed_ms := _unrenewed_ms(result)) >= settings.lease_ms:
+        reason = "unnoticed" if unrenewed_ms > settings.lease_ms else "just-in-time"
+        yield Finding("close-call", "warning", "The lease is at risk", UNRENEWED_SHARE, _because(reason))
+    elif settings.heartbeat_ms and result.peaks.block_ms > settings.lease_ms - settings.heartbeat_ms > 0:
         yield Finding("close-call", "warning", "The lease is at risk", BLOCKED_SHARE, _because("nearly-blocked"))
-    elif not settings.heartbeat_ms and result.peaks.hold_ms > settings.lease_ms:
-        yield Finding("close-call", "warning", "The lease is at risk", HELD_SHARE, _because("unnoticed"))
 
 
 def _slow_returns(result: Result) -> Iterator[Finding]:
@@ -347,6 +354,15 @@ def _late_jobs(result: Result) -> Iterator[Finding]:
             label = f"{job_type.name} waited {measure.format(wait_ms)}"
             severity: Severity = "note" if is_paced else "warning"
             yield Finding("late", severity, label, measure, _because("paced" if is_paced else reason), job_type)
+
+
+def _little_headroom(result: Result) -> Iterator[Finding]:
+    """Near full load, random work builds up long waits so slowly that a short run doesn't show them."""
+    load = capacity.heaviest_load(result)
+    endless = [each for each in result.settings.job_types if each.is_endless and each.queue in load.queues]
+    is_random = any("random" in (each.arrivals, each.durations) for each in endless)
+    if is_random and NEARLY_FULL <= load.ratio <= 1:
+        yield Finding("nearly-full", "warning", f"{load.ratio:.0%} load", LOAD, _because("nearly-full"))
 
 
 def _ordering(result: Result, is_alone: bool) -> Iterator[Finding]:

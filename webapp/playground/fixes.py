@@ -31,6 +31,7 @@ UNLUCKY_DEVIATIONS = 2.5
 MAX_GROWTH_FOR_BURST = 10
 DEDUP_WINDOW_MS = 5 * MINUTE
 PLATFORM_GRACE = "your platform's limit, such as `terminationGracePeriodSeconds` or `stop_grace_period`"
+OUTLASTED = ("running", "unnoticed", "just-in-time")
 BLOCKED = ("blocked", "nearly-blocked")
 
 
@@ -155,7 +156,9 @@ def _set_duration(title: str, name: str, ms: int, cost: str) -> Fix:
 def _add_heartbeat(case: Case) -> Fix | None:
     lease_ms = case.settings.lease_ms or 0
     interval_ms = lease_ms // 3 // SECOND * SECOND or lease_ms // 3
-    if not interval_ms or 0 < (case.settings.heartbeat_ms or 0) < lease_ms or lease_ms < case.min_lease_ms:
+    if not interval_ms or case.longest_ms < lease_ms:
+        return None
+    if 0 < (case.settings.heartbeat_ms or 0) < lease_ms or lease_ms < case.min_lease_ms:
         return None
     cost = "A heartbeat keeps a hung job alive too, so jobs need a timeout."
     return _set_duration("Renew the lease every {}", "heartbeat", interval_ms, cost)
@@ -661,15 +664,15 @@ REMEDIES = (
     Remedy(_requeue_on_shutdown, ("deploy",), ("lost", "slow-recovery")),
     Remedy(_ack_after_work, ("early-ack",), accepts=("duplicated",)),
     Remedy(_stop_blocking, BLOCKED),
-    Remedy(_add_heartbeat, ("running", "unnoticed")),
+    Remedy(_add_heartbeat, OUTLASTED),
     Remedy(_shrink_batch, ("batch-timeout", "prefetched")),
     Remedy(_report_item_failures, ("batch", "batch-timeout")),
     Remedy(_stop_prefetching, ("prefetched", "discarded", "hoarded")),
-    Remedy(_lengthen_lease, ("running", "unnoticed", "held", "prefetched", *BLOCKED), can_repeat=True),
+    Remedy(_lengthen_lease, (*OUTLASTED, "held", "prefetched", *BLOCKED), can_repeat=True),
     Remedy(_enqueue_when_due, ("held",)),
     Remedy(_block_one_at_a_time, BLOCKED),
     Remedy(_use_short_lease, ("no-lease", "slow-recovery")),
-    Remedy(_restart_workers, ("workers-down",)),
+    Remedy(_restart_workers, ("workers-down", "never-restarted")),
     Remedy(_limit_redeliveries, ("poison",), (*ENDLESS, "crashes"), accepts=("dead",)),
     Remedy(_run_one_scheduler, ("scheduler",)),
     Remedy(_use_tick_ids, ("scheduler",)),

@@ -70,6 +70,25 @@ def test_playground_names_the_problem_and_offers_its_fix_first(query, label, say
     assert next(iter(report.changes), None) == first_fix
 
 
+@pytest.mark.parametrize(
+    ("query", "label", "first_fix"),
+    [
+        ("rate=6/m&duration=45s&workers=9&lease=2m&deploy_at=30m", "The deploy missed every job", None),
+        ("jobs=5&outage_at=1m&outage_for=1h", "The outage missed every job", None),
+        ("jobs=1&b.duration=2h", "No report jobs", None),
+        ("rate=6/m&duration=15s&crash_at=9m&restart_after=never", "Overloaded", {"restart_after": "5s"}),
+        ("rate=1/s&duration=2s&arrivals=random&run_for=1m", "100% load", {"workers": "3"}),
+        ("duration=30s&lease=30s", "The lease is at risk", {"heartbeat": "10s"}),
+        ("duration=45s&lease=30s&heartbeat=30s", "The lease is at risk", {"heartbeat": "10s"}),
+        ("duration=45s&lease=30s&lease_check=1m", "The lease is at risk", {"heartbeat": "10s"}),
+    ],
+)
+def test_run_that_only_went_well_by_luck_is_not_green(query, label, first_fix):
+    report = Report(query)
+    assert report.diagnosis.label == label
+    assert next(iter(report.changes), None) == first_fix
+
+
 def test_late_record_names_the_setting_for_a_late_commit_and_links_both_causes():
     report = Report("preset=celery&data_lag=50ms")
     assert "delay_on_commit" in report.offers[0].steps[0].config
