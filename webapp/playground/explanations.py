@@ -1,6 +1,7 @@
 """Puts each reason for a finding into words, with the troubleshooting pages that say more about it."""
 
 import math
+from statistics import median_low
 from typing import NamedTuple
 
 from lessons.playground.results import Result
@@ -39,11 +40,11 @@ EXPLANATIONS: dict[str, tuple[str, str]] = {
     ),
     "held": (
         "The {lease} lease expired while a worker held a delayed job in memory. The lease has to cover both the delay "
-        "and the wait for a free slot, which together took up to {hold}.", "delayed-job-outlasts-lease",
+        "and the wait for a free slot, which together took {overrun}.", "delayed-job-outlasts-lease",
     ),
     "prefetched": (
         "The {lease} lease starts when a job is fetched, and it expired while the worker was busy with the other jobs "
-        "that it had fetched. That took up to {hold}.", "lease-expires-in-prefetch",
+        "that it had fetched. That took {overrun}.", "lease-expires-in-prefetch",
     ),
     "discarded": ("Workers fetched jobs that they had no slot for, and dropped them.", "dead-lettered-unstarted"),
     "loop": (
@@ -128,7 +129,7 @@ EXPLANATIONS: dict[str, tuple[str, str]] = {
     # How jobs ended
     "unstarted": ("{unstarted} never started, because a fetch alone counts as a delivery.", "dead-lettered-unstarted"),
     "took-effect": ("{dead_with_effect} took effect anyway, so replay with care.", ""),
-    "overdue": ("Jobs waited for a slot for longer than the {expiry} expiry, so they never ran.", "job-expired"),
+    "overdue": ("Jobs waited for longer than the {expiry} expiry, so they never ran.", "job-expired"),
     "skipped-ticks": (
         "The scheduled job can't keep up with its schedule. Overdue runs expire, so the backlog stays short.",
         "schedule-outpaces-job",
@@ -165,8 +166,8 @@ EXPLANATIONS: dict[str, tuple[str, str]] = {
     "hung": ("Each {hung} job holds a slot for {longest}, and no timeout frees it.", "hung-jobs"),
     "slow-schedule": ("The scheduled job takes longer than its interval.", "schedule-outpaces-job"),
     "ordered": (
-        "Strict ordering runs one job at a time in each queue, so {idle} idle while jobs wait. Ordering is the limit, "
-        "and more workers won't help.", "blocked-ordered-queue",
+        "Strict ordering runs one job at a time in each queue{idle}. Ordering is the limit, and more workers won't "
+        "help.", "blocked-ordered-queue",
     ),
     "blocked-by-failure": (
         "With strict ordering, a job that has to be retried or redelivered holds up every job behind it.",
@@ -264,9 +265,11 @@ def _values(result: Result, finding: Finding, reason: str) -> dict[str, object]:
         "end": result.final.at_ms,
     }
     failures = result.errors["outage" if reason == "rapid-retries" else reason]
-    idle = settings.slots - len(settings.queue_names)
+    is_measured = peaks.hold_ms > (settings.lease_ms or 0)
     return {
         **{name: format_duration(ms or 0) for name, ms in durations_ms.items()},
+        # A job that is never acked leaves no time to report.
+        "overrun": f"up to {format_duration(peaks.hold_ms)}" if is_measured else "longer than the lease",
         "failed": times(failures),
         "runs": plural(failures, "run"),
         "calls": plural(failures, "call"),
@@ -283,7 +286,7 @@ def _values(result: Result, finding: Finding, reason: str) -> dict[str, object]:
         "demand": f"{_round_up(load.demand):,g} busy slots",
         "slots": f"{load.slots:,}",
         "all_slots": plural(settings.slots, "slot"),
-        "idle": "1 slot is" if idle == 1 else f"{idle:,} slots are",
+        "idle": _describe_idle_slots(result),
         "load": f"{load.ratio:.0%}",
         "trend": _describe_trend(result),
     }
@@ -292,6 +295,11 @@ def _values(result: Result, finding: Finding, reason: str) -> dict[str, object]:
 def _round_up(slots: float) -> float:
     """Round to two digits or so, but never down to a number of slots that would seem to be enough."""
     return math.ceil(round(slots, 6)) if slots >= 10 else math.ceil(round(slots * 10, 6)) / 10
+
+
+def _describe_idle_slots(result: Result) -> str:
+    idle = median_low([result.settings.slots - frame.running for frame in result.samples if frame.waiting] or [0])
+    return f", so {plural(idle, 'slot')} {'is' if idle == 1 else 'are'} idle while jobs wait" if idle else ""
 
 
 def _describe_trend(result: Result) -> str:

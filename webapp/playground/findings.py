@@ -155,7 +155,9 @@ def _fates(result: Result) -> Iterator[Finding]:
         if waited and not reasons and _only_skips_ticks(result):
             yield Finding("expired", "warning", f"{plural(waited, 'tick')} skipped", EXPIRED, _because("skipped-ticks"))
         else:
-            yield Finding("expired", "bad", f"{counts.expired:,} expired", EXPIRED, reasons + Counter(overdue=waited))
+            if waited:
+                reasons += _because("overdue", *{_why_waiting(result)} - {"burst", "nearly-full"})
+            yield Finding("expired", "bad", f"{counts.expired:,} expired", EXPIRED, reasons)
 
 
 def _failed_protection(result: Result) -> Counter[str]:
@@ -232,7 +234,14 @@ def _growing_backlog(result: Result) -> Iterator[Finding]:
         measure = BACKLOG if waiting > load.slots and result.arrival_samples else LOAD
         yield Finding("backlog", "bad", "Overloaded", measure, _overload_reasons(result, load))
     elif _is_growing(result) and not any(_starved_queues(result)):
-        yield Finding("backlog", "bad", f"Backlog of {waiting:,} and growing", BACKLOG, _because(_why_waiting(result)))
+        behind = max(result.settings.job_types, key=lambda each: _left_at_stop(result, each))
+        reasons = _because(_why_waiting(result, behind))
+        yield Finding("backlog", "bad", f"Backlog of {waiting:,} and growing", BACKLOG, reasons, behind)
+
+
+def _left_at_stop(result: Result, job_type: JobType) -> int:
+    totals = capacity.totals_of(result, job_type)
+    return totals.jobs - totals.done_at_stop
 
 
 def _overload_reasons(result: Result, load: capacity.Load) -> Counter[str]:
@@ -259,7 +268,8 @@ def _why_waiting(result: Result, job_type: JobType | None = None) -> str:
     if settings.ordered and settings.slots > len(settings.queue_names):
         return "ordered"
     if _share_of_waiting(result, _is_hoarding) > 0.5:
-        return "hoarded"
+        # The last jobs of a batch that fails are fetched again and again without starting.
+        return next((error for error in ("batch", "batch-timeout") if result.errors[error]), "hoarded")
     if _share_of_waiting(result, lambda _, frame: not all(up for up, _ in frame.pools)) > 0.25:
         return "workers-down"
     others = capacity.sharing_workers(result, job_type) if job_type else []
@@ -380,7 +390,7 @@ def _handled_trouble(result: Result) -> Iterator[Finding]:
     counts = result.counts
     if counts.failures:
         yield Finding("handled", "note", "Failed runs", FAILURES, result.errors)
-    if counts.expired_leases:
-        yield Finding("handled", "note", "Expired leases", EXPIRED_LEASES, result.reasons("lease-expired"))
+    if expired := result.reasons("lease-expired") - result.errors:  # Some queues retry by letting the lease expire.
+        yield Finding("handled", "note", "Expired leases", EXPIRED_LEASES, expired)
     if counts.skipped:
         yield Finding("handled", "note", f"{plural(counts.skipped, 'duplicate')} stopped", SKIPPED, _because("skipped"))

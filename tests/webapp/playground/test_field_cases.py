@@ -89,6 +89,24 @@ def test_run_that_only_went_well_by_luck_is_not_green(query, label, first_fix):
     assert next(iter(report.changes), None) == first_fix
 
 
+@pytest.mark.parametrize(
+    ("query", "says", "never_says"),
+    [
+        ("rate=6/m&b.jobs=2&b.duration=2h&lease=never", "Long jobs took up the slots", "due at once"),
+        ("jobs=5&ordered=yes&duration=20s&workers=9&expiry=30s", "8 slots are idle", "for a slot"),
+        ("jobs=5&deploy_at=0s&downtime=10m&expiry=1m", "Workers were down", "for a slot"),
+        ("rate=3/s&run_for=1m&ordered=yes&b.jobs=1&b.queue=x&c.jobs=1&c.queue=y", "so 1 slot is idle", "-1"),
+        ("preset=sqs&jobs=30&prefetch=9&timeout=30s&lease=3m&failure_rate=10", "whole batch", "idle worker"),
+        ("preset=sqs&jobs=30&prefetch=9&timeout=30s&lease=3m&failure_rate=10", "whole batch", "Expired leases"),
+        ("hold_delayed=yes&delay=1h&crash_at=59m&workers=1&restart_after=never", "longer than the lease", "up to 0 s"),
+    ],
+)
+def test_explanation_gives_the_real_reason(query, says, never_says):
+    text = Report(query).text
+    assert says in text
+    assert never_says not in text
+
+
 def test_late_record_names_the_setting_for_a_late_commit_and_links_both_causes():
     report = Report("preset=celery&data_lag=50ms")
     assert "delay_on_commit" in report.offers[0].steps[0].config
