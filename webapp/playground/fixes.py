@@ -416,7 +416,10 @@ def _attempts_for_errors(case: Case) -> int:
 
 
 def _skip_permanent_errors(case: Case) -> Fix | None:
-    if case.max_attempts == 1 or not any(each.failure_rate == 100 for each in case.settings.job_types):
+    failing = [each for each in case.settings.job_types if each.failure_rate or each.fail_first]
+    # All jobs share one limit on attempts, so the rerun can only show this if no failure is worth a retry.
+    are_permanent = case.result.errors.keys() == {"error"} and all(each.failure_rate == 100 for each in failing)
+    if case.max_attempts == 1 or not are_permanent:
         return None
     cost = "You have to tell permanent errors from transient ones. The jobs still fail."
     how = {"celery": "list only transient errors in `autoretry_for`", "bullmq": "throw `UnrecoverableError`"}

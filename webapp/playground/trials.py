@@ -229,7 +229,7 @@ def _helps(before: Run, after: Run, target: Finding) -> bool:
         elif is_new and target.severity != "bad" and finding.kind != "out-of-order":
             return False
     # The counts of a run that was cut short are too low, so they can't show an improvement.
-    return _shrinks(before, after, target) and (not after.result.cut_short or before.result.cut_short)
+    return _shrinks(before, after, target) and not after.result.cut_short
 
 
 def _rank(helpful: list[tuple[Finding, Run]]) -> list[tuple[Finding, Run]]:

@@ -104,6 +104,32 @@ def test_rate_limiter_is_tried_on_the_same_number_of_jobs():
     assert [offer.label for offer in offers if "Limit the rate" in offer.title] == ["All 30 done"]
 
 
+@pytest.mark.parametrize(
+    "query",
+    [
+        "preset=sqs&duration=45s&timeout=30s&attempts=3",
+        "preset=sqs&duration=45s&timeout=5m",
+        "preset=sqs&timeout=5m&lease=1h&crash_at=500ms",
+    ],
+)
+def test_fix_never_sets_a_visibility_timeout_that_lambda_would_refuse(query):
+    report = Report(query)
+    changed = [each for each in report.changes if each.keys() & {"lease", "timeout"}]
+    assert changed
+    for changes in changed:
+        fixed = report.setup.change(changes).settings
+        assert fixed.lease_ms >= fixed.timeout_ms
+
+
+def test_one_attempt_is_not_offered_when_other_jobs_need_their_retries():
+    assert {"attempts": "1"} not in Report("jobs=20&failure_rate=30&attempts=2&b.jobs=1&b.failure_rate=100").changes
+
+
+def test_fix_that_only_speeds_up_a_crash_loop_is_not_offered(monkeypatch):
+    monkeypatch.setattr(simulation, "MAX_REDELIVERIES", 50)
+    assert Report("preset=celery&kills_worker=yes&ack=after").offers == ()
+
+
 def test_idempotency_key_comes_last():
     assert Report("every=1h&schedulers=2").changes[-1] == {"protection": "key"}
 
