@@ -108,3 +108,8 @@ def test_hardened_queue_replays_in_one_call():
 
     assert [replay.manual for replay in run.end.facts(facts.Replayed)] == [False]
     assert run.outcome().status == "good"
+
+
+def test_the_summary_says_that_a_replay_without_a_fix_changed_nothing():
+    outcome = play("dead-letters/operator", ops="replay").outcome()
+    assert outcome.summary.startswith("The queue still has 2 dead letters")

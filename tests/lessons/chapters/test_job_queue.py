@@ -71,6 +71,11 @@ def test_acking_without_sending_loses_the_job_and_does_not_count_as_finishing_it
     assert (run.outcome().status, [goal.id for goal in GOALS if goal.is_reached(run.end)]) == ("bad", ["first-job"])
 
 
+def test_a_crashed_worker_does_not_count_as_one_of_two_healthy_workers():
+    run = BY_HAND.play(ops="enqueue claim.A crash.A wait.30s claim.B")
+    assert [goal.id for goal in GOALS if goal.is_reached(run.end)] == ["first-job"]
+
+
 def test_a_worker_offers_only_what_it_can_do():
     assert labels("worker A") == []
     assert labels("worker A", ops="enqueue") == ["Claim"]

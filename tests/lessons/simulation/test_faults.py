@@ -101,3 +101,27 @@ def test_other_processes_can_run_during_a_stall(shop):
         injector.run("another checkout", lambda mailer: mailer.send_receipt(1002), injector.wrap(mailer))
 
     assert shop(checkout, ("stall", "before-send-receipt"), on_fault=overtake)[2] == [1002, 1001]
+
+
+def test_each_process_has_its_own_points_and_faults():
+    scheduler.begin_run()
+    injector, mailer = FaultInjector(), Mailer()
+    injector.planned.append(Fault("crash", "worker B", "before-send-receipt"))
+
+    def send(mailer, order_id):
+        mailer.send_receipt(order_id)
+
+    assert injector.run("worker A", send, injector.wrap(mailer), 1001) == Exit()
+    assert injector.run("worker B", send, injector.wrap(mailer), 1002) == Exit(crashed_at="before-send-receipt")
+    assert mailer.sent == [1001]
+
+
+def test_the_calls_that_a_wrapped_object_makes_are_not_fault_points():
+    scheduler.begin_run()
+    injector = FaultInjector()
+    provider, mailer = injector.wrap(Mailer()), Mailer()
+    mailer.forward = lambda order_id: provider.send_receipt(order_id)
+
+    injector.run("worker", lambda mailer: mailer.forward(1001), injector.wrap(mailer))
+
+    assert [point.name for point in injector.points] == ["before-forward", "after-forward"]
