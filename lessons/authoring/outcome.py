@@ -60,6 +60,13 @@ def count_label(status: Status, noun: str, actual: int, expected: int) -> str:
     return plural(actual, noun) if actual == expected else f"{plural(actual, noun)}, expected {expected:,}"
 
 
+def describe_receipts(customer: str, order: object, count: int) -> str:
+    """Say how many receipts a customer got, without putting two numbers side by side as in "order 1001 3 times"."""
+    if count > 2:
+        return f"{customer} got {plural(count, 'receipt')} for order {order}."
+    return f"{customer} got the receipt for order {order} {times(count)}."
+
+
 def expect_one_receipt(moment: Moment) -> Outcome:
     """Expect one receipt for each order that a job was enqueued for."""
     sent = moment.steps(facts.SideEffect, kind="receipt")
@@ -68,7 +75,7 @@ def expect_one_receipt(moment: Moment) -> Outcome:
     customers = {str(payload["order_id"]): customer_name(payload) for payload in payloads if "order_id" in payload}
     customers |= {fact.key: fact.target for fact in moment.facts(facts.SideEffect, kind="receipt")}
     sentences = [
-        f"{customer} got the receipt for order {order} {times(counts[order])}."
+        describe_receipts(customer, order, counts[order])
         if counts[order]
         else f"{customer} paid for order {order}, but the receipt was never sent."
         for order, customer in customers.items()

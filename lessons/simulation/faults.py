@@ -300,7 +300,8 @@ def sql_call(sql: str) -> Call:
     verb = {"end": "commit", "replace": "insert"}.get(keyword, keyword)
     table = match[1] if (match := SQL_TABLE.search(sql)) else ""
     name = f"{verb}-{table.lower().replace('_', '-')}" if table else verb
-    return Call(name, SQL_ACTIONS.get(verb, "run its statement").format(table or "the database"), "the database")
+    subject = f"the {table} table" if table else "the database"
+    return Call(name, SQL_ACTIONS.get(verb, "run its statement").format(subject), "the database")
 
 
 def _after(point: Point) -> str:

@@ -135,9 +135,12 @@ def _queue_fact(step: Step) -> str | None:
             call = {"fail": "failure report", "renew": "renewal"}.get(fact.report, fact.report)
             return f"the queue rejects {actor}'s {call}, because {actor} no longer holds the lease on {job}."
         case facts.RetryScheduled():
-            stale = f", even though {fact.holder} now holds the lease" if fact.holder else ""
             when = f"in {until(fact.run_at_ms)}" if fact.run_at_ms > step.at_ms else "immediately"
-            return f"{actor} reports that attempt {fact.attempt} failed. The queue will retry {job} {when}{stale}."
+            if fact.holder:
+                return _late_failure(actor, f"will retry {job} {when}", fact.holder)
+            return f"{actor} reports that attempt {fact.attempt} failed. The queue will retry {job} {when}."
+        case facts.DeadLettered(holder=str(holder)):
+            return _late_failure(actor, f"dead-letters {job}", holder)
         case facts.DeadLettered():
             reason = {
                 "permanent": "the error is permanent",
@@ -219,6 +222,11 @@ def _database_fact(step: Step) -> str | None:
         case facts.StatementFailed():
             return f"the database rejects {actor}'s statement: {fact.error}."
     return None
+
+
+def _late_failure(actor: str, response: str, holder: str) -> str:
+    """Describe a failure that was reported after the lease had moved on. The job's attempt number is the holder's."""
+    return f"{actor} reports its failure late. The queue {response}, even though {holder} now holds the lease."
 
 
 def _subject(names: Sequence[str]) -> str:

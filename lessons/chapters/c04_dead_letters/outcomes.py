@@ -24,7 +24,7 @@ def judge_bad_jobs(moment: Moment) -> Outcome:
     done, dead = {step.job for step in effects} & names.keys(), moment.state.by_name["jobs"].dead
     if repeated := [fact for fact in moment.facts(facts.SideEffect) if fact.count > 1]:
         fact = repeated[-1]
-        summary = f"The worker produced the {fact.kind} for order {fact.key} {times(fact.count)}."
+        summary = f"The worker produced {plural(fact.count, fact.kind)} for order {fact.key}."
         return expect_count(moment, fact.kind, fact.count, 1, summary, effects)
     if dead:
         letters = [f"the {names.get(job.id, 'job')} ({explain_dead_letter(moment, job.id)})" for job in dead]

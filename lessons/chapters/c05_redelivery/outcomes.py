@@ -1,5 +1,7 @@
 """Outcomes of the scenarios that render invoices."""
 
+from dataclasses import replace
+
 from lessons.authoring.moment import Moment
 from lessons.authoring.outcome import Outcome, expect_count
 from lessons.simulation import facts
@@ -37,14 +39,18 @@ def expect_every_invoice(moment: Moment) -> Outcome:
         acked = " that had already been acked" if set(missing) == set(lost_jobs(moment)) else ""
         sentences.append(f"No invoice was rendered for {plural(len(missing), 'job')}{acked}: {join_names(missing)}.")
     if repeated := [invoice.key for invoice in invoices if invoice.count == 2]:
-        sentences.append(f"The invoice for order {join_names(repeated)} was rendered more than once.")
+        orders = "Order {} was" if len(repeated) == 1 else "Orders {} were"
+        sentences.append(f"{orders.format(join_names(repeated))} invoiced more than once.")
     if not sentences:
         sentences.append(f"The workers rendered {plural(len(invoices), 'invoice')} for {plural(len(jobs), 'job')}.")
     if redelivered := [fact.job.id for fact in moment.facts(facts.Claimed, attempt=2)]:
         sentences.append(f"The queue redelivered {join_names(redelivered)}.")
     acks = [step for step in moment.steps(facts.Acked) if step.job in missing]
     evidence = [*acks, *moment.steps(facts.Crashed), *moment.steps(facts.LeaseExpired)]
-    return expect_count(moment, "invoice", len(invoices), len(jobs) or 1, " ".join(sentences), evidence)
+    outcome = expect_count(moment, "invoice", len(invoices), len(jobs) or 1, " ".join(sentences), evidence)
+    if outcome.status == "good" and missing:  # A duplicate doesn't make up for a missing invoice.
+        return replace(outcome, status="bad", label=f"{plural(len(missing), 'invoice')} missing")
+    return outcome
 
 
 def expect_clean_shutdown(moment: Moment) -> Outcome:

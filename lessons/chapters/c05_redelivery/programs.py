@@ -37,7 +37,7 @@ def two_workers(queue, clock, mailer, worker):
 
     if point := run("worker A", worker, queue, mailer).crashed_at:
         done = "sent the receipt" if mailer.sent else "sent nothing"
-        print(f"worker A {done}, then crashed {point.replace('-', ' ')}")
+        print(f"worker A {done}, then crashed {point.replace('-', ' ', 1)}")
 
     clock.advance(10_000)
     job = run("worker B", worker, queue, mailer).value

@@ -40,9 +40,9 @@ def expect_one_credit(moment: Moment) -> Outcome:
     elif points:
         summary = f"Ada has only {points:,} of her {expected:,} points."
     elif processed_ids(moment):
-        summary = f"Ada never gets her {expected:,} points: the message was recorded as processed, but never credited."
+        summary = f"Ada never gets her {expected:,} points: the ID was recorded, but the points were never added."
     else:
-        summary = f"Ada never gets her {expected:,} points: the message was neither credited nor recorded."
+        summary = f"Ada never gets her {expected:,} points: the consumer saved neither the points nor the ID."
     latest = map(moment.latest, (facts.Crashed, facts.RolledBack, facts.Claimed))
     return expect_count(moment, "point", points, expected, summary, [*moment.steps(facts.RowsWritten), *latest])
 
@@ -51,5 +51,6 @@ def expect_one_charge(moment: Moment) -> Outcome:
     charges = moment.steps(facts.SideEffect, kind="charge")
     deliveries = len(moment.steps(facts.Claimed))
     charged = f"charged {times(len(charges))}" if charges else "never charged"
-    summary = f"The message was delivered {times(deliveries)}, and Ada was {charged}."
+    delivered = f"delivered {times(deliveries)}" if deliveries else "never delivered"
+    summary = f"The message was {delivered}, and Ada was {charged}."
     return expect_count(moment, "charge", len(charges), 1, summary, [*charges, *moment.steps(facts.Noted)])

@@ -5,10 +5,10 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from lessons.authoring.moment import Moment
-from lessons.authoring.outcome import Outcome, expect_count, expect_one_receipt
+from lessons.authoring.outcome import Outcome, describe_receipts, expect_count, expect_one_receipt
 from lessons.chapters.c07_outbox.tables import cursor, customers, has_message, message_for, order_of, rows
 from lessons.simulation import facts
-from lessons.simulation.narration import join_names, plural, times
+from lessons.simulation.narration import join_names, plural
 from lessons.simulation.recording import Step
 
 
@@ -116,8 +116,10 @@ def _expect_every_receipt(moment: Moment, reason: str, evidence: Iterable[Step |
     sentences = []
     for id, name in names.items():
         count, message = counts[str(id)], message_for(moment, id)
-        if count:
-            sentences.append(f"{name} got the receipt for order {id}{f' {times(count)}' if count > 1 else ''}.")
+        if count > 1:
+            sentences.append(describe_receipts(name, id, count))
+        elif count:
+            sentences.append(f"{name} got the receipt for order {id}.")
         elif reason and not any(fact.payload.get("order_id") == id for fact in moment.facts(facts.Enqueued)):
             sentences.append(f"{name}'s receipt was never sent.{reason}")
         elif message and message["sent_at_ms"] is None and not reason:

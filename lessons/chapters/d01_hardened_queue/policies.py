@@ -15,7 +15,7 @@ from lessons.reference.hardened_queue import HardenedQueue, Policy
 from lessons.reference.job_queue import JobQueue
 from lessons.simulation import facts
 from lessons.simulation.durations import format_duration
-from lessons.simulation.narration import plural
+from lessons.simulation.narration import plural, times
 from lessons.simulation.recorder import Recorder
 from lessons.simulation.recording import Step
 from lessons.simulation.services import InvoiceRenderer, Mailer
@@ -45,7 +45,8 @@ def _judge_window(moment: Moment) -> Outcome:
 
 def _judge_releases(moment: Moment) -> Outcome:
     releases, counted = moment.steps(facts.Released), moment.steps(facts.Released, counted=True)
-    return _explain(moment, f"{plural(len(releases), 'release')} used up {plural(len(counted), 'attempt')}.", releases)
+    used = plural(len(counted), "attempt") if counted else "no attempts"
+    return _explain(moment, f"The job was released {times(len(releases))}, which used up {used}.", releases)
 
 
 def _judge_cooldown(moment: Moment) -> Outcome:

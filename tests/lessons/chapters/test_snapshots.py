@@ -1,4 +1,4 @@
-"""What every scenario says: its captions, its outcome and the text of its diagram.
+"""What every scenario says: its captions, its outcome, the text of its diagram and the goals that it reaches.
 
 After a deliberate change, run `pytest tests/lessons/chapters/test_snapshots.py --snapshot-update` and read the diff.
 """
@@ -42,6 +42,9 @@ def describe_run(run: Run, with_diagrams: bool) -> Iterator[str]:
             yield from (f"{'':13}| {describe_box(box)}" for box in diagram.boxes)
             if with_diagrams:  # The other arrows and the zones are the same at every step.
                 yield from (f"{'':13}| {text}" for text in describe_connections(diagram) if is_last or "(" in text)
+    scenes = [scene for scene in contents.chapter(run.scenario.chapter_slug).scenes if scene.scenario is run.scenario]
+    goals = [goal for scene in scenes for goal in scene.goals if not goal.every_point]
+    yield from (f"{'':13}| Goal reached: {goal.title}" for goal in goals if goal.is_reached(run.end))
     yield ""
 
 
