@@ -37,12 +37,13 @@ def build_vote(name: str, run: Run) -> PollQuestion:
     listing = your_turn.crash_listing(view_at(get_run(run.scenario, settings)))
     gaps = dict(zip(ascii_uppercase, sorted(listing.gaps, key=lambda gap: gap.after_line), strict=False))
 
+    texts = _number_repeats([narration.capitalize(gap.point.description) for gap in gaps.values()])
     options, crash_runs = [], []
-    for letter, gap in gaps.items():
+    for (letter, gap), text in zip(gaps.items(), texts, strict=True):
         crashed = get_run(run.scenario, replace(settings, crash=gap.point.name))
         outcome = crashed.outcome()
         is_correct = goal.is_reached(crashed.end) if goal else outcome.status == "bad"
-        options.append(PollOption(letter, narration.capitalize(gap.point.description), is_correct, outcome.label))
+        options.append(PollOption(letter, text, is_correct, outcome.label))
         crash_runs.append(_build_crash_run(letter, crashed))
     rows = []
     for line in listing.lines:
@@ -66,6 +67,14 @@ def _find_goals(run: Run) -> dict[str, Goal]:
         for goal in goals
         if goal.is_reached(get_run(run.scenario, replace(run.params, **goal.solution)).end)
     }
+
+
+def _number_repeats(texts: list[str]) -> list[str]:
+    """Tell apart the crash points of a call that runs several times, as in a loop."""
+    return [
+        f"{text} (call {texts[: index + 1].count(text)} of {texts.count(text)})" if texts.count(text) > 1 else text
+        for index, text in enumerate(texts)
+    ]
 
 
 def _build_crash_run(letter: str, run: Run) -> CrashRun:

@@ -136,6 +136,13 @@ def test_a_goal_is_offered_as_a_vote_only_if_a_crash_can_reach_it_with_these_set
     assert lesson_plans.parse(f"5 {url}?writes=points-first double-the-points").items[0].question.correct_letter
 
 
+def test_the_options_of_a_crash_vote_differ_even_for_calls_in_a_loop():
+    options = lesson_plans.parse("5 /redelivery/prefetch where-to-crash").items[0].question.options
+
+    assert len({option.text for option in options}) == len(options)
+    assert options[1].text.endswith("(call 2 of 3)")
+
+
 def test_a_link_in_the_notes_is_reported_with_the_way_to_keep_it():
     text = "Title\n2 slide\n# Reading\n{}https://example.org/paper.pdf"
 
