@@ -195,6 +195,17 @@ def test_a_vote_without_a_run_keeps_its_options_below_the_question(open_page):
     assert options["y"] >= question["y"] + question["height"]
 
 
+def test_the_longest_question_fits_on_the_projector(open_page):
+    options = "".join(f"- {'A long option. ' * 8}\n" for _ in range(6))
+    speaker = start_own_plan(open_page("/teach"), f"A poll\n2 /redelivery\n? {'A long prompt. ' * 20}\n{options}")
+    projector = open_page(speaker.url.replace("speaker", "projector"))
+    for _ in range(2):
+        press(projector, "PageDown")
+
+    last, bar = (projector.locator(selector).last.bounding_box() for selector in (".choice", ".class-bar"))
+    assert last["y"] + last["height"] <= bar["y"]
+
+
 def test_a_paired_phone_runs_the_vote_and_steps_back_to_explain(open_page):
     speaker = start_own_plan(open_page("/teach"))
     # A forwarded request doesn't count as local, so the phone gets in only by pairing.
