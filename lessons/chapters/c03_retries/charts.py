@@ -132,7 +132,7 @@ def requests_chart(moment: Moment, traffic: Traffic, deadline_ms: int | None = N
         if deadline_ms:
             x = axis.x(deadline_ms + 1_000)  # after the bar of the last second that counts
             shapes.append(Path(f"M{x} 4V{axis.y}", "delayed", dashed=True))
-            shapes.append(Text(x - 5, 34, "deadline", "delayed", "end", bold=True))
+            shapes.append(Text(x + 5, 34, "too late →", "delayed", bold=True))
         limit_y = y(settings.limit)
         shapes.append(Path(f"M{axis.left} {limit_y}H{axis.right}", dashed=True))
         limit_label = Text(axis.x(axis.span_ms - 1_000) - 4, limit_y - 6, f"limit {settings.limit:,}/s", anchor="end")

@@ -5,7 +5,7 @@ from dataclasses import replace
 from lessons.authoring import components
 from lessons.authoring.diagram import Box, Card, Diagram, Layout
 from lessons.authoring.moment import Moment
-from lessons.chapters.c05_redelivery.outcomes import invoiced_jobs, lost_jobs
+from lessons.chapters.c05_redelivery.outcomes import died_at_sigterm, invoiced_jobs, lost_jobs
 from lessons.simulation import facts
 from lessons.simulation.durations import format_duration
 
@@ -112,7 +112,7 @@ def draw_deploy(moment: Moment) -> Diagram:
     old, new = components.worker_box(moment, OLD_WORKER), components.worker_box(moment, NEW_WORKER)
     has_taken_over = moment.finished or moment.steps(facts.Claimed, actor=NEW_WORKER)
     if OLD_WORKER in moment.state.crashed:
-        old = replace(old, badge="killed by SIGTERM" if moment.params.on_sigterm == "exit" else "killed by SIGKILL")
+        old = replace(old, badge="killed by SIGTERM" if died_at_sigterm(moment) else "killed by SIGKILL")
     elif has_taken_over:
         old = replace(old, empty="shut down")
     elif moment.steps(facts.Noted, topic="SIGTERM"):

@@ -53,6 +53,12 @@ def expect_every_invoice(moment: Moment) -> Outcome:
     return outcome
 
 
+def died_at_sigterm(moment: Moment) -> bool:
+    """Return whether a worker died as soon as SIGTERM was sent, rather than after a grace period."""
+    sigterm, crash = moment.latest(facts.Noted, topic="SIGTERM"), moment.latest(facts.Crashed)
+    return bool(sigterm and crash and sigterm.at_ms == crash.at_ms)
+
+
 def expect_clean_shutdown(moment: Moment) -> Outcome:
     """Expect the old worker to stop without abandoning a job."""
     sigterm = moment.steps(facts.Noted, topic="SIGTERM")

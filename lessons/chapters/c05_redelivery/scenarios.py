@@ -95,7 +95,7 @@ def caption_deploy(moment: Moment) -> str | None:
     fact = moment.fact
     if not isinstance(fact, facts.Crashed) or not fact.job:
         return None
-    if moment.params.on_sigterm == "exit":
+    if outcomes.died_at_sigterm(moment):
         return f"The old worker exits in the middle of {fact.job.id}, without telling the queue."
     return f"The grace period ends, and SIGKILL stops the old worker in the middle of {fact.job.id}."
 
