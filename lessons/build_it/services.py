@@ -1,6 +1,7 @@
 """The `queue` and the `mailer` that a learner's functions get."""
 
 import json
+import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any, Protocol
@@ -10,6 +11,7 @@ from lessons.simulation.faults import Call, method_call
 
 QUEUE, MAILER = "the queue", "the mailer"
 ENQUEUE, SEND_RECEIPT = method_call("enqueue", QUEUE), method_call("send_receipt", MAILER)
+DELIVERY_SUFFIX = re.compile(r"/delivery-\d+$")
 
 
 class Host(Protocol):
@@ -22,7 +24,11 @@ class Host(Protocol):
 
 @dataclass(frozen=True)
 class Job:
-    """A worker's copy of a job. `attempts` counts its deliveries, including this one."""
+    """A worker's copy of a job. `attempts` counts its deliveries, including this one.
+
+    `token` changes with each delivery, as in the hardened queue, so code that uses it to recognize a duplicate fails.
+    As in the basic queue, an old token still works.
+    """
 
     id: str
     type: str
@@ -46,16 +52,18 @@ class Queue:
 
     def claim(self) -> Job | None:
         """Lease the oldest job that is ready. Returns None if there isn't one."""
-        job = self._call("claim")
-        return job and Job(job.id, job.type, json.loads(json.dumps(job.payload)), job.attempts, job.token)
+        if not (job := self._call("claim")):
+            return None
+        token = f"{job.id}/delivery-{job.attempts}"
+        return Job(job.id, job.type, json.loads(json.dumps(job.payload)), job.attempts, token)
 
     def ack(self, token: str) -> str:
         """Remove a finished job."""
-        return self._call("ack", _require_token(token))
+        return self._call("ack", _read_job_id(token))
 
     def fail(self, token: str, error: object = "failed", permanent: bool = False) -> str:
         """Schedule a retry, or move the job to the dead-letter queue."""
-        return self._call("fail", _require_token(token), str(error), permanent)
+        return self._call("fail", _read_job_id(token), str(error), permanent)
 
     @property
     def pending(self) -> int:
@@ -87,7 +95,7 @@ class Mailer:
         self._host.call(SEND_RECEIPT, lambda: self._host.send_receipt(order_id, email, key))
 
 
-def _require_token(token: object) -> str:
+def _read_job_id(token: object) -> str:
     if not isinstance(token, str):
         raise TypeError(f"expected job.token, which is a string, but got {type(token).__name__}")
-    return token
+    return DELIVERY_SUFFIX.sub("", token)

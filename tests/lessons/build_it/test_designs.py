@@ -97,6 +97,7 @@ WRONG = {
     "deduplication by customer": (1, "points", worker(f"credit(db, order, order['customer_id']); {FINISH}")),
     "deduplication by amount": (1, "points", worker(f"credit(db, order, order['total_kobo']); {FINISH}")),
     "deduplication by attempt": (1, "points", worker(f"job.attempts == 1 and add_points(db, order); {FINISH}")),
+    "deduplication by the job's token": (1, "points", worker(f"credit(db, order, job.token); {FINISH}")),
     "deduplication by a random ID": (1, "points", worker(f"credit(db, order, str(uuid.uuid4())); {FINISH}")),
     "marked without a transaction": (1, "points", worker(f"""
         if mark_processed(db, order["order_id"]):
