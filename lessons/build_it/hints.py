@@ -20,6 +20,11 @@ HAPPY_PATH = Hint(
     "No fault was needed for this. Step through the run, and find the first step that differs from what you expected.",
     "job-queue",
 )
+NEVER_ENQUEUED = Hint(
+    "Nothing enqueued a job, so the worker had nothing to do. A message stays in the outbox until your relay publishes "
+    "it: for each `(id, type, payload)` in `unsent_messages(db)`, enqueue a job and then call `mark_sent(db, id)`.",
+    "outbox",
+)
 WRONG_KEY = Hint(
     "This run has several orders and no faults. Check that every order is handled, and that the IDs you use to skip "
     "duplicates differ from one order to the next. The order's ID always does.",
@@ -91,6 +96,9 @@ def choose_hint(trial: Trial, breach: Breach) -> Hint:
     if not trial.injected:
         if trial.schedule.order_count > 1:
             return WRONG_KEY
+        calls = {point.call.name for point in trial.injector.points}
+        if breach.promise == "points" and "insert-outbox" in calls and "enqueue" not in calls:
+            return NEVER_ENQUEUED
         return FIRST_RECEIPT if breach.promise == "receipt" and not breach.is_excess else HAPPY_PATH
     fault = trial.injected[-1].fault
     role, is_pause = ROLE_OF[fault.process], fault.kind in ("stall", "race")

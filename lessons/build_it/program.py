@@ -5,6 +5,7 @@ import builtins
 import datetime
 import inspect
 import random
+import sqlite3
 import sys
 import time
 import uuid
@@ -15,6 +16,7 @@ from types import FrameType, ModuleType
 from typing import Any, Protocol
 
 from lessons.build_it import shop
+from lessons.build_it.services import Job
 
 FILENAME = "<checkout.py>"
 MODULE = "learner_checkout"
@@ -111,22 +113,38 @@ def current_line() -> int | None:
 
 
 def describe_error(error: BaseException) -> CodeError:
-    """Return an exception's message, with a suggestion for a misspelled name, and its line in the learner's file."""
+    """Return an exception's message, with advice on a common mistake, and its line in the learner's file."""
     frames = [(frame, line) for frame, line in walk_tb(error.__traceback__) if frame.f_code.co_filename == FILENAME]
     message = f"{type(error).__name__}: {error}".removesuffix(": ")
-    names: list[str] = []
-    if isinstance(error, NameError) and frames:
-        names = [*frames[-1][0].f_locals, *frames[-1][0].f_globals, *vars(builtins)]
-    elif isinstance(error, AttributeError):
-        names = [name for name in dir(error.obj) if not name.startswith("_")]
-    if name := getattr(error, "name", None):
-        if isinstance(error, NameError) and name in PARAMETERS["worker"]:
-            message += ". A function only has the arguments in its `def` line."
-        elif isinstance(error, NameError) and name in sys.stdlib_module_names:
-            message += f". Did you forget to import {name}?"
-        elif matches := get_close_matches(name, set(names) - {name}, n=1):
-            message += f". Did you mean {matches[0]}?"
-    return CodeError(message, frames[-1][1] if frames else None)
+    frame, line = frames[-1] if frames else (None, None)
+    advice = _advise(error, frame)
+    return CodeError(f"{message}. {advice}" if advice else message, line)
+
+
+def _advise(error: BaseException, frame: FrameType | None) -> str | None:
+    """Return a sentence about the usual cause of an error, if it has one."""
+    if isinstance(error, NameError) and error.name and frame:
+        if error.name in PARAMETERS["worker"]:
+            return "A function only has the arguments in its `def` line."
+        if error.name == "order" and "job" in frame.f_locals:
+            return "The data that you enqueued is in `job.payload`."
+        if error.name in sys.stdlib_module_names:
+            return f"Did you forget to import {error.name}?"
+        return _suggest(error.name, [*frame.f_locals, *frame.f_globals, *vars(builtins)])
+    if isinstance(error, AttributeError) and error.name:
+        if isinstance(error.obj, dict) and error.name in error.obj:
+            return f'To read a dictionary, write `["{error.name}"]`.'
+        if error.obj is None and error.name in Job.__annotations__:
+            return "`queue.claim()` returns None when no job is ready."
+        return _suggest(error.name, [name for name in dir(error.obj) if not name.startswith("_")])
+    if isinstance(error, TypeError | sqlite3.ProgrammingError) and "'Job'" in str(error):
+        return "Use one of the job's attributes, such as `job.payload` or `job.id`."
+    return None
+
+
+def _suggest(name: str, names: list[str]) -> str | None:
+    matches = get_close_matches(name, set(names) - {name}, n=1)
+    return f"Did you mean {matches[0]}?" if matches else None
 
 
 def _add_guards(tree: ast.Module) -> ast.Module:

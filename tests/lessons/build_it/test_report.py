@@ -54,12 +54,23 @@ def test_timeout_is_marked_inside_the_helper_that_made_the_call():
     assert report.hint == hints.DUPLICATE_RECEIPT
 
 
+def test_outbox_without_a_relay_gets_a_hint_about_the_relay():
+    source = NAIVE.replace('    queue.enqueue("order-paid"', '        add_to_outbox(db, "order-paid"')
+
+    assert check(source, ROUNDS[1]).hint == hints.NEVER_ENQUEUED
+
+
 @pytest.mark.parametrize(
     ("old", "new", "line", "message"),
     [
         (ADD_POINTS, "add_points(db, job.payload", 13, "SyntaxError"),
         (ADD_POINTS, "add_pionts(db, job.payload)", 13, "Did you mean add_points?"),
         (ADD_POINTS, "add_points(db, job.paylod)", 13, "Did you mean payload?"),
+        (ADD_POINTS, "add_points(db, order)", 13, "is in `job.payload`"),
+        (ADD_POINTS, "add_points(db, job)", 13, "such as `job.payload`"),
+        (ADD_POINTS, "mark_processed(db, job)", 13, "such as `job.payload` or `job.id`"),
+        (ADD_POINTS, "mark_processed(db, job.payload.order_id)", 13, 'write `["order_id"]`'),
+        ("if job := queue.claim():", "for job in [queue.claim()]:", 13, "returns None when no job is ready"),
         (ADD_POINTS, "add_points(job.payload)", 13, "missing 1 required positional argument"),
         (ADD_POINTS, "json.dumps(job.payload)", 13, "Did you forget to import json?"),
         (ADD_POINTS, "db.execute('UPDATE loyality SET points = 1')", 13, "no such table: loyality"),
