@@ -118,7 +118,9 @@ class RecordedTrial(Trial):
             self.captions[step] = f"{capitalize(fault.process)} crashes {point.description}."
         elif fault.kind in ("stall", "race"):
             self._paused_at[fault.process] = step
-        if fault.kind == "race":
+        if fault.kind == "stall":
+            self.captions[step] = f"{capitalize(fault.process)} stalls {point.description}."
+        elif fault.kind == "race":
             order_id = ORDERS[len(self.placed)]["order_id"]
             self.captions[step] = (
                 f"{capitalize(fault.process)} is delayed {point.description}, and order {order_id} arrives."

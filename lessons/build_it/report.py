@@ -30,9 +30,10 @@ MARK_LABELS = {
     "race": "Overtaken here",
 }
 BLIND_SPOTS = (
-    "Faults only happened between calls, with at most two orders in a run. The database never failed, the queue "
-    "never lost a job, and the mailer never forgot a key."
+    "Faults only happened between calls, with at most two orders in a run. The database never failed, and the queue "
+    "never lost a job."
 )
+MAILER_BLIND_SPOT = "The mailer never forgot a key."
 UNREPEATABLE = (
     "Your code failed in one run, but behaved differently when the check repeated that run. It may depend on "
     "something outside the database, the queue and the mailer, such as a file or the real time."
@@ -118,6 +119,8 @@ def _report_pass(round: Round, search: Search) -> Report:
     bound = "up to one fault" if round.max_faults == 1 else "up to two faults"
     headline = f"Your code survived {plural(sum(search.counts), 'schedule')} of {bound}."
     story = f"That isn't a proof. {round.untested} {BLIND_SPOTS}"
+    if round.has_receipts:
+        story += f" {MAILER_BLIND_SPOT}"
     return Report(round.number, "passed", headline, story, notes=list(search.notes.values()))
 
 
