@@ -18,12 +18,15 @@ def test_learner_watches_a_failure_fixes_it_and_carries_the_code_on(open_page, v
     page.get_by_test_id("play").click()
     page.get_by_role("button", name="Hint").click()
     expect(result.get_by_role("link", name="Idempotent")).to_have_attribute("href", "/idempotent-consumer")
+    expect(page.locator(".cm-label + .cm-line")).to_be_in_viewport()
     assert violations(page) == []
 
+    page.get_by_role("button", name="Guide").click()
     write_code(page, start.replace("add_points(db, job.payload)", "while True: pass"))
     run_code(page)
     expect(result).to_contain_text("endless loop")
     expect(page.locator(".cm-errorLine")).to_contain_text("while True")
+    expect(page.get_by_role("region", name="Guide")).to_be_visible()
 
     own_code = read_source(f"build_it/versions/{ROUNDS[0].solution}.py") + "# mine\n"
     write_code(page, own_code)
@@ -40,6 +43,7 @@ def test_learner_watches_a_failure_fixes_it_and_carries_the_code_on(open_page, v
 
     page.goto("/build?round=3#working-start")
     expect(editor).to_have_value(read_source(f"build_it/versions/{ROUNDS[2].start}.py"))
+    expect(page.locator("p[data-status]")).to_have_text("This code passes round 2, but not round 3.")
     page.get_by_role("button", name="Undo").click()
     expect(editor).to_have_value(own_code)
 

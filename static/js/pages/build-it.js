@@ -14,13 +14,16 @@ const round = Number(page.dataset.round);
 const editorText = page.querySelector("[data-area]");
 const viewButton = (name) => page.querySelector(`[data-view="${name}"]`);
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
+const besideStage = matchMedia("(width >= 1000px)"); // The two-column layout in build-it.css.
 
 let firstStep = 1; // Where "Watch it" starts.
+let checked = { source: null, marks: [] }; // The code of the last check, and its faults and errors.
 
 useStageBundle(page.dataset.stageBundle);
 const workbench = new Workbench(page, {
   files: { [FILE]: editorText.defaultValue },
   storageKey: "build-it", // One draft for all rounds, so that the code carries over.
+  resetMessage: round > 1 ? `This code passes round ${round - 1}, but not round ${round}.` : undefined,
   createJob,
   onProgress,
   showResult,
@@ -48,7 +51,8 @@ async function showResult({ verdict: report, steps, summary }, job) {
   if (!report) return summary;
 
   showReport(report, steps);
-  if (editorText.value === job.source) workbench.annotate(report.marks);
+  checked = { source: job.source, marks: report.marks };
+  showMarks();
   firstStep = report.faults.length ? "fault" : 1;
   if (report.status === "passed") {
     savePass();
@@ -57,7 +61,7 @@ async function showResult({ verdict: report, steps, summary }, job) {
   if (steps) {
     const plays = report.status === "failed" && report.faults.length && !reducedMotion.matches;
     await go(stageUrl(plays ? "step=fault&play=1" : "step=last"));
-    if (report.status !== "passed") showView("run");
+    if (report.status === "failed") showView("run"); // After a typo, the guide is more useful.
   }
   byId("result").scrollIntoView({ block: "nearest" });
   return { passed: `Round ${round} passed.`, failed: "The check found a failure.", error: "Your code has an error." }[
@@ -78,6 +82,11 @@ function showReport({ status, headline, story, promise, notes, hint }, steps) {
   for (const link of page.querySelectorAll("[data-chapter]")) link.hidden = link.dataset.chapter !== hint?.chapter;
 }
 
+/** Mark the lines of the last check and scroll to them, unless the code has changed since. */
+function showMarks() {
+  if (editorText.value === checked.source) workbench.annotate(checked.marks);
+}
+
 /** Fill an element with text in which `code` is between backticks. The text is untrusted, so it is never parsed as HTML. */
 function setText(element, text) {
   const code = (textContent) => Object.assign(document.createElement("code"), { textContent });
@@ -88,7 +97,9 @@ function setText(element, text) {
 function toggleHint(isOpen) {
   byId("hint").hidden = !isOpen;
   byId("show-hint").ariaExpanded = String(isOpen);
-  if (isOpen) byId("hint").scrollIntoView({ block: "nearest" });
+  if (!isOpen) return;
+  if (besideStage.matches) showMarks(); // The hint takes its height from the editor.
+  byId("hint").scrollIntoView({ block: "nearest" });
 }
 
 /** Record this round and the earlier ones, whose faults it includes. */

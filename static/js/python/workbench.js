@@ -32,6 +32,7 @@ export class Workbench {
    * @param {Record<string, string>} options.files The original text of each file.
    * @param {string} options.storageKey Where edits are saved.
    * @param {string} [options.storageArea] "localStorage" (the default) or "sessionStorage".
+   * @param {string} [options.resetMessage] What to say after restoring a file's original text.
    * @param {Function} options.createJob Takes the current texts and returns a job for `runPython`. May be async.
    * @param {Function} options.showResult Takes the result and the job, and returns a status message. May be async.
    * @param {Function} [options.onProgress] Takes whatever progress the running job reports.
@@ -81,7 +82,7 @@ export class Workbench {
   async reset() {
     await this.#editorLoaded.catch(() => {});
     this.#replaceWithUndo(this.#options.files[this.#file]);
-    this.#announce("Restored the starting code.");
+    this.#announce(this.#options.resetMessage ?? "Restored the starting code.");
   }
 
   /** Label lines until the next edit or run. See `annotate` in webapp/npm/editor.js. */
