@@ -28,6 +28,9 @@ def test_learner_watches_a_failure_fixes_it_and_carries_the_code_on(open_page, v
     expect(page.locator(".cm-errorLine")).to_contain_text("while True")
     expect(page.get_by_role("region", name="Guide")).to_be_visible()
 
+    page.get_by_role("button", name="Reset").click()
+    expect(result).to_be_hidden()
+
     own_code = read_source(f"build_it/versions/{ROUNDS[0].solution}.py") + "# mine\n"
     write_code(page, own_code)
     with page.expect_response("**/progress/solved/build-1"):

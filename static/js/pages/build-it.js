@@ -145,6 +145,10 @@ page.querySelector("[data-download]").addEventListener("click", ({ currentTarget
   link.href = URL.createObjectURL(new Blob([editorText.value], { type: "text/x-python" }));
 });
 
+page.querySelector("[data-reset]").addEventListener("click", () => {
+  byId("result").hidden = true; // It describes the code that has just been replaced.
+});
+
 if (location.hash === "#working-start") {
   history.replaceState(null, "", location.pathname + location.search); // Reloading must not replace the code again.
   workbench.reset();
