@@ -48,6 +48,7 @@ class Database:
         self.host = host
         self.sqlite = sqlite3.connect(":memory:", isolation_level=None)
         self.writer: Connection | None = None
+        self.has_refused_write = False
         self._uncommitted: list[tuple[str, Any]] = []
         self._has_changes = False
         for name in SQL_CLOCK_FUNCTIONS:
@@ -59,6 +60,7 @@ class Database:
         changes = self.sqlite.total_changes
         try:
             if statement.is_write and self.writer not in (None, connection):
+                self.has_refused_write = True
                 raise sqlite3.OperationalError(LOCKED)
             rows = cursor.execute(statement.sql, parameters).fetchall()
         except sqlite3.Error as error:

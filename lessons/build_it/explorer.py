@@ -99,6 +99,7 @@ def _matters(kind: FaultKind, trial: Trial, index: int) -> bool:
         return False
     if point.call.name == "begin":  # BEGIN takes no lock, so pausing before the next call is the same.
         return False
-    if index in trial.holding_lock:  # The others can't write, or see this transaction. They can see a new job.
-        return index in trial.after_change
+    if index in trial.holding_lock:
+        # The others find the database locked wherever the transaction pauses, so only a new job makes a difference.
+        return index in trial.after_change or point.call.name in ("commit", "release")
     return not is_first_call or ROLE_OF[point.process] == "checkout"

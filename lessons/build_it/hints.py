@@ -77,6 +77,11 @@ CHECK_THEN_ACT = Hint(
     "into a unique column, as in `mark_processed`, or `SET points = points + ?`.",
     "idempotent-consumer",
 )
+SWALLOWED_ERROR = Hint(
+    "A write failed because a paused process held the lock, and your code didn't try it again. Catch only the error "
+    "that you expect, such as `sqlite3.IntegrityError` for a duplicate, and let the others propagate.",
+    "idempotent-consumer",
+)
 DUPLICATE_RECEIPT = Hint(
     "An email can't be rolled back, and a timeout doesn't say whether it was sent. Pass `idempotency_key=` to "
     "`send_receipt`, with a key that is the same every time this order is handled.",
@@ -91,6 +96,8 @@ LOST_RECEIPT = Hint(
 
 def choose_hint(trial: Trial, breach: Breach) -> Hint:
     """Return the hint for the most common cause of this kind of failure."""
+    if trial.database.has_refused_write and not trial.raised and not breach.is_excess:
+        return SWALLOWED_ERROR
     if breach.promise == "drains":
         return REPUBLISHED if breach.is_excess else UNACKED
     if not trial.injected:

@@ -8,6 +8,7 @@ from textwrap import dedent
 
 import pytest
 
+from lessons.build_it import hints
 from lessons.build_it.promises import PROMISES
 from lessons.build_it.report import check
 from lessons.build_it.rounds import ROUNDS
@@ -248,6 +249,23 @@ WRONG = {
             queue.ack(job.token)
         """),
     ),
+    "any error counts as a duplicate": (4, "points", worker(f"""
+        try:
+            with transaction(db):
+                db.execute("INSERT INTO processed_messages VALUES (?)", [order["order_id"]])
+                add_points(db, order)
+        except Exception:
+            pass
+        {FINISH}
+    """)),
+    "checkout swallows database errors": (4, "saved", checkout("""
+        try:
+            with transaction(db):
+                save_order(db, order)
+                add_to_outbox(db, "paid", order)
+        except sqlite3.Error:
+            pass
+    """)),
     "gives up after one retry": (4, "receipt", worker("""
         credit(db, order)
         for attempt in range(2):
@@ -423,6 +441,12 @@ def test_wrong_design_passes_until_the_round_that_exposes_it(name, render_every_
     assert report.run.outcome().label.lower() in report.headline.lower()
     assert len(report.marks) == len(report.faults)
     render_every_step(report.run)
+
+
+def test_swallowed_database_error_gets_a_hint_of_its_own():
+    *_, design = WRONG["any error counts as a duplicate"]
+
+    assert check(source_of(design), ROUNDS[3]).hint == hints.SWALLOWED_ERROR
 
 
 @pytest.mark.parametrize("max_faults", [1, pytest.param(2, marks=pytest.mark.slow)])
