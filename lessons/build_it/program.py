@@ -4,6 +4,7 @@ import ast
 import builtins
 import datetime
 import inspect
+import logging
 import random
 import sqlite3
 import sys
@@ -45,6 +46,7 @@ class Program:
     """A compiled file. Raises CodeError if it has a syntax error."""
 
     def __init__(self, source: str) -> None:
+        self._other_log_handlers = _find_log_handlers()
         try:
             self._tree = ast.parse(source, FILENAME)
             self._code = compile(_add_guards(ast.parse(source)), FILENAME, "exec", dont_inherit=True)
@@ -59,6 +61,7 @@ class Program:
         def import_module(name: str, *args: Any, **kwargs: Any) -> ModuleType:
             return _simulated_module(name, host) or __import__(name, *args, **kwargs)
 
+        self.remove_log_handlers()
         module = sys.modules[MODULE] = ModuleType(MODULE)  # dataclasses looks it up
         hooks = {"__import__": import_module, LOOP_GUARD: host.guard_loop, HANDLER_GUARD: host.guard_handler}
         vars(module).update(HELPERS, __builtins__=vars(builtins) | hooks)
@@ -67,6 +70,12 @@ class Program:
         except (Exception, SystemExit) as error:
             raise describe_error(error) from None
         return module
+
+    def remove_log_handlers(self) -> None:
+        """Remove the handlers that the file has added. Loggers outlive its globals, so handlers would pile up."""
+        for logger, handler in _find_log_handlers() - self._other_log_handlers:
+            logger.removeHandler(handler)
+            handler.close()
 
     def validate(self, module: ModuleType) -> None:
         """Raise CodeError unless a loaded file has the three functions, with the right parameters."""
@@ -145,6 +154,13 @@ def _advise(error: BaseException, frame: FrameType | None) -> str | None:
 def _suggest(name: str, names: list[str]) -> str | None:
     matches = get_close_matches(name, set(names) - {name}, n=1)
     return f"Did you mean {matches[0]}?" if matches else None
+
+
+def _find_log_handlers() -> set[tuple[logging.Logger, logging.Handler]]:
+    loggers = (logging.root, *logging.root.manager.loggerDict.values())
+    return {
+        (logger, handler) for logger in loggers if isinstance(logger, logging.Logger) for handler in logger.handlers
+    }
 
 
 def _add_guards(tree: ast.Module) -> ast.Module:

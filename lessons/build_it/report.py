@@ -95,6 +95,7 @@ def check(source: str, round: Round, on_progress: Progress = lambda faults, done
         trial, recording = replay(program, search.failure.schedule if search.failure else Schedule(1), round)
     finally:
         random.setstate(random_state)
+        program.remove_log_handlers()
 
     if not search.failure:
         report = _report_pass(round, search)

@@ -1,6 +1,7 @@
 """What a check tells the learner: stories, marks, hints and ordinary errors."""
 
 import itertools
+import logging
 import random
 
 import pytest
@@ -140,6 +141,15 @@ def test_output_is_kept_only_from_the_run_that_is_shown(capsys):
     assert report.run.recording.output == ["1", "2"]
     assert capsys.readouterr() == ("", "")
     assert random.getstate() == state
+
+
+def test_log_handlers_do_not_pile_up_from_run_to_run():
+    setup = "import logging\nlog = logging.getLogger('shop')\nlog.addHandler(logging.StreamHandler())\n"
+
+    report = check(setup + NAIVE.replace(ADD_POINTS, f"log.error(job.attempts); {ADD_POINTS}"), ROUNDS[0])
+
+    assert report.run.recording.output == ["1", "2"]
+    assert not logging.getLogger("shop").handlers
 
 
 def test_pass_counts_the_schedules_that_were_run_and_never_says_correct():
