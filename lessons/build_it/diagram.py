@@ -143,11 +143,14 @@ def _shorten(text: str) -> str:
 
 
 def _points_box(trial: RecordedTrial, moment: Moment) -> Box:
-    table = moment.state.by_table[NAME, "loyalty"]
+    table = moment.state.by_table.get((NAME, "loyalty"))
     pending = moment.state.uncommitted.get(NAME, ())
     cards = []
     for id in dict.fromkeys(order["customer_id"] for order in trial.placed):
-        balance = dict(zip(table.columns, table.by_rowid.get(id, ()), strict=False)).get("points", 0)
+        if table:
+            balance = dict(zip(table.columns, table.by_rowid.get(id, ()), strict=False)).get("points", 0)
+        else:  # The learner has replaced the table with a view, which isn't recorded.
+            balance = trial.balances.get(id, 0) if moment.finished and not trial.error else "?"
         expected = sum(points_for(o) for o in trial.placed if o["customer_id"] == id and o["order_id"] in trial.saved)
         tone: Tone = "pending" if ("loyalty", id) in pending else "plain"
         if moment.finished and not trial.error:

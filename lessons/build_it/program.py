@@ -11,6 +11,7 @@ import sys
 import time
 import uuid
 from collections.abc import Callable
+from contextlib import suppress
 from difflib import get_close_matches
 from traceback import walk_tb
 from types import FrameType, ModuleType
@@ -124,7 +125,9 @@ def current_line() -> int | None:
 def describe_error(error: BaseException) -> CodeError:
     """Return an exception's message, with advice on a common mistake, and its line in the learner's file."""
     frames = [(frame, line) for frame, line in walk_tb(error.__traceback__) if frame.f_code.co_filename == FILENAME]
-    message = f"{type(error).__name__}: {error}".removesuffix(": ")
+    message = type(error).__name__
+    with suppress(Exception):  # The learner's own exception may have a broken `__str__`.
+        message = f"{message}: {error}".removesuffix(": ")
     frame, line = frames[-1] if frames else (None, None)
     advice = _advise(error, frame)
     return CodeError(f"{message}. {advice}" if advice else message, line)

@@ -139,7 +139,9 @@ class RecordedTrial(Trial):
         had_lock = self._has_lock and not is_hidden
         if not is_hidden:
             self._has_lock = sqlite.in_transaction
-        values = tuple(parameters.values() if isinstance(parameters, dict) else parameters or ())
+        if isinstance(parameters, dict):
+            parameters = tuple(parameters.values())
+        values = tuple(parameters) if isinstance(parameters, list | tuple) else ()  # SQLite has rejected most others.
         fields: Any = {"database": NAME, "sql": statement.sql, "values": values}
         has_ended = had_lock and not sqlite.in_transaction
 

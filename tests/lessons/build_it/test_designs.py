@@ -370,6 +370,12 @@ CORRECT = {
             SELECT COALESCE(SUM(total_kobo / 10000), 0) FROM orders WHERE orders.customer_id = loyalty.customer_id)''')
         {FINISH}
     """),
+    "balance as a view of the orders": dedent('''
+        SCHEMA = """
+        DROP TABLE loyalty;
+        CREATE VIEW loyalty AS SELECT customer_id, SUM(total_kobo / 10000) AS points FROM orders GROUP BY customer_id;
+        """
+    ''') + worker(FINISH),
     "triggers and a table without row IDs": dedent('''
         SCHEMA = """
         CREATE TABLE Ledger (order_id PRIMARY KEY, customer_id, points) WITHOUT ROWID;
