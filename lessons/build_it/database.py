@@ -18,7 +18,7 @@ from lessons.simulation.faults import Call, sql_call
 WRITE = re.compile(r"\b(INSERT|REPLACE\s+INTO|UPDATE|DELETE)\b", re.IGNORECASE)
 COMMENT = re.compile(r"--[^\n]*|/\*.*?\*/", re.DOTALL)
 LOCKED = "database is locked"
-SQL_CLOCK_FUNCTIONS = {"datetime": 0, "julianday": 0, "unixepoch": 0, "strftime": 1}
+SQL_CLOCK_FUNCTIONS = {"date": 0, "time": 0, "datetime": 0, "julianday": 0, "unixepoch": 0, "strftime": 1}
 """SQLite's functions that can read the clock, and the position of their time argument."""
 
 
@@ -68,6 +68,7 @@ class Database:
             self.host.on_statement(statement, parameters, error)
             raise
         self._has_changes |= self.sqlite.total_changes != changes
+        connection.total_changes += self.sqlite.total_changes - changes
         if statement.is_write:
             self._uncommitted.append((statement.sql, parameters.copy() if hasattr(parameters, "copy") else parameters))
         self._track_transaction(connection, is_saved=statement.keyword != "rollback")
@@ -122,10 +123,7 @@ class Connection:
         self._began_implicitly = False
         self.in_transaction = False
         self.row_factory: Any = None
-
-    @property
-    def total_changes(self) -> int:
-        return self._database.sqlite.total_changes
+        self.total_changes = 0
 
     def cursor(self) -> "Cursor":
         return Cursor(self, self._database)

@@ -13,6 +13,7 @@ import uuid
 from collections.abc import Callable
 from contextlib import suppress
 from difflib import get_close_matches
+from functools import partial
 from traceback import walk_tb
 from types import FrameType, ModuleType
 from typing import Any, Protocol
@@ -64,7 +65,12 @@ class Program:
 
         self.remove_log_handlers()
         module = sys.modules[MODULE] = ModuleType(MODULE)  # dataclasses looks it up
-        hooks = {"__import__": import_module, LOOP_GUARD: host.guard_loop, HANDLER_GUARD: host.guard_handler}
+        hooks: dict[str, object] = {
+            "__import__": import_module,
+            LOOP_GUARD: host.guard_loop,
+            HANDLER_GUARD: host.guard_handler,
+        }
+        hooks["hash"] = partial(_salted_hash, random.random())
         vars(module).update(HELPERS, __builtins__=vars(builtins) | hooks)
         try:
             exec(self._code, vars(module))
@@ -194,8 +200,8 @@ def _simulated_module(name: str, host: Host) -> ModuleType | None:
     """Return a copy of a standard module that uses the run's clock and random numbers, if it needs one."""
     replacements: dict[str, Callable[..., object]]
     if name == "time":
-        replacements = dict.fromkeys(("time", "monotonic"), host.read_clock_s)
-        replacements |= dict.fromkeys(("time_ns", "monotonic_ns"), lambda: int(host.read_clock_s()) * 10**9)
+        replacements = dict.fromkeys(("time", "monotonic", "perf_counter"), host.read_clock_s)
+        replacements |= {f"{clock}_ns": lambda: int(host.read_clock_s()) * 10**9 for clock in replacements}
         return _copy_module(time, **replacements, sleep=lambda seconds: None)
     if name == "uuid":
         return _copy_module(uuid, uuid4=lambda: uuid.UUID(int=random.getrandbits(128), version=4))
@@ -206,11 +212,26 @@ def _simulated_module(name: str, host: Host) -> ModuleType | None:
 
         replacements = {
             "now": lambda tz=None: now(tz) if tz else now().replace(tzinfo=None),
-            "utcnow": lambda: now().replace(tzinfo=None),
+            **dict.fromkeys(("utcnow", "today"), lambda: now().replace(tzinfo=None)),
         }
         methods = {method: staticmethod(function) for method, function in replacements.items()}
-        return _copy_module(datetime, datetime=type("datetime", (datetime.datetime,), methods))
+        return _copy_module(datetime, datetime=_DatetimeType("datetime", (datetime.datetime,), methods))
     return None
+
+
+class _DatetimeType(type):
+    """Makes `isinstance(datetime.now(), datetime)` true, although the simulated `datetime` is a subclass."""
+
+    def __instancecheck__(cls, value: object) -> bool:
+        return isinstance(value, datetime.datetime)
+
+
+def _salted_hash(salt: float, value: object) -> int:
+    """Hash like Python, in which the hash of a string differs from one process to the next."""
+    if isinstance(value, tuple | frozenset):
+        hashes = [_salted_hash(salt, item) for item in value]
+        return hash(tuple(hashes if isinstance(value, tuple) else sorted(hashes)))
+    return hash((salt, value) if isinstance(value, str | bytes) else value)
 
 
 def _copy_module(original: ModuleType, **replacements: object) -> ModuleType:

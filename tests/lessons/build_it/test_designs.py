@@ -69,6 +69,7 @@ WRONG = {
     "no ack": (1, "drains", worker("credit(db, order)")),
     "fail instead of ack": (1, "drains", worker("credit(db, order); queue.fail(job.token, 'done')")),
     "relay never marks": (1, "drains", relay("for _, type, order in unsent_messages(db): queue.enqueue(type, order)")),
+    "hash of a string as the ID": (1, "points", worker(f"credit(db, order, hash(json.dumps(order))); {FINISH}")),
     "duplicate never acked": (1, "drains", worker("""
         with transaction(db):
             if not mark_processed(db, order["order_id"]):
@@ -404,6 +405,20 @@ CORRECT = {
             WHERE NOT sent AND leased_until < CURRENT_TIMESTAMP RETURNING id, type, payload'''):
             queue.enqueue(type, json.loads(payload))
             mark_sent(db, id)
+    """),
+    "duplicates found by counting changes": worker(f"""
+        with transaction(db):
+            changes = db.total_changes
+            mark_processed(db, order["order_id"])
+            if db.total_changes > changes:
+                add_points(db, order)
+        {FINISH}
+    """),
+    "relay polls once a second": "publish, due = relay, 0\n" + relay("""
+        global due
+        if time.perf_counter() >= due:
+            due = time.perf_counter() + 1
+            publish(db, queue)
     """),
     "relay writes a heartbeat": dedent("""
         from datetime import datetime

@@ -146,6 +146,14 @@ def test_output_is_kept_only_from_the_run_that_is_shown(capsys):
     assert random.getstate() == state
 
 
+def test_every_clock_is_the_simulated_one():
+    code = "print(datetime.today(), isinstance(datetime.now(), datetime), *db.execute('SELECT date(), time()'))"
+
+    report = check("from datetime import datetime\n" + NAIVE.replace(ADD_POINTS, code), ROUNDS[0])
+
+    assert report.run.recording.output == ["2026-01-01 00:00:00 True ('2026-01-01', '00:00:00')"]
+
+
 def test_log_handlers_do_not_pile_up_from_run_to_run():
     setup = "import logging\nlog = logging.getLogger('shop')\nlog.addHandler(logging.StreamHandler())\n"
 
