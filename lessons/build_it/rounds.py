@@ -66,7 +66,7 @@ ROUNDS = (
         "A run can have any two faults.",
         start="check_then_act",
         solution="with_receipts",
-        untested="No run had more than two faults, and no stall lasted longer than a lease. SQLite allows one writer "
+        untested="No run had more than two faults, and no stall lasted more than a minute. SQLite allows one writer "
         "at a time, so the check can't see a race that starts after a transaction's first write, such as reading a "
         "balance and writing it back. On PostgreSQL, that can lose an update.",
         kinds=("stall", "race", "timeout", "error", "crash"),
