@@ -325,3 +325,19 @@ def test_the_instructor_is_told_while_the_server_is_down(open_page, server):
     expect(speaker.locator("#connection")).to_be_empty()
     press(speaker, "PageDown")
     expect(speaker.get_by_test_id("caption")).to_contain_text("crashes")
+
+
+def test_a_long_slide_and_a_long_question_fit_on_the_projector(open_page):
+    words = "a sentence that goes on " * 4
+    plan = "T\n1 slide\n# Long\n" + "> - A point\n" * 14 + f"1 /redelivery\n? {words * 3}\n" + f"- {words}\n" * 6
+    speaker = start_own_plan(open_page("/teach"), plan)
+    projector = open_page(speaker.url.replace("/speaker", "/projector"))
+
+    press(projector, "PageDown")
+    expect(screen(projector)).to_be_in_viewport(ratio=0.999)
+    press(projector, "PageDown")
+    press(projector, "PageDown")
+    expect_phase(projector, "voting")
+    expect(projector.locator(".choice").last).to_be_in_viewport(ratio=0.999)
+    prompt, qr_code = (projector.locator(part).bounding_box() for part in (".prompt", ".join-qr"))
+    assert prompt["y"] + prompt["height"] <= qr_code["y"]

@@ -2,7 +2,7 @@
 
 import { showStatus } from "../lib/status.js";
 import { listenForKeys } from "./keys.js";
-import { setUpFullScreen } from "./projector-window.js";
+import { keepScreenFitted, setUpFullScreen } from "./projector-window.js";
 
 const PARTS = ["class-screen", "class-stage", "notes-panel", "screen-links"];
 let presses = Promise.resolve();
@@ -31,3 +31,4 @@ document.addEventListener("click", (event) => {
 
 listenForKeys();
 setUpFullScreen();
+keepScreenFitted();
