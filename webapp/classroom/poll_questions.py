@@ -10,7 +10,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from string import ascii_uppercase
 
-from markupsafe import escape
+from markupsafe import Markup
 
 from lessons import quiz
 from lessons.authoring import params
@@ -18,6 +18,7 @@ from webapp.classroom import crash_votes
 from webapp.classroom.locations import Location
 from webapp.classroom.models import PollOption, PollQuestion
 from webapp.content import markdown
+from webapp.stage.templating import keep_together
 
 DONT_KNOW = PollOption("?", "I don't know")
 DEFAULT_QUIZ_SEED = "1"
@@ -25,6 +26,7 @@ MAX_OPTIONS = 6
 MAX_PROMPT_CHARACTERS = 300
 MAX_OPTION_CHARACTERS = 120
 CHECKBOX = re.compile(r"\[([ xX]?)\]\s*")
+CODE_SPAN = re.compile("`([^`]+)`")
 
 
 class InvalidQuestionError(ValueError):
@@ -61,7 +63,12 @@ def write_question(prompt: str, options: Sequence[str], first_step: int, last_st
         )
     answers = [_parse_option(option) for option in options]
     shown_at = last_step if any(correct for _, correct, _ in answers) else first_step
-    return PollQuestion(str(escape(prompt)), _letter(answers), first_step, shown_at)
+    return PollQuestion(str(format_text(prompt)), _letter(answers), first_step, shown_at)
+
+
+def format_text(text: str) -> Markup:
+    """Escape a prompt or an option, and show the parts between backticks as code."""
+    return Markup(CODE_SPAN.sub(r"<code>\1</code>", str(keep_together(text))))
 
 
 def balance(question: PollQuestion, used: Counter[str]) -> PollQuestion:
@@ -99,7 +106,7 @@ def _from_prediction(name: str, location: Location) -> PollQuestion:
     if location.step > prediction.asked_at:
         raise InvalidQuestionError(f"{name} is asked at step {prediction.asked_at}, so start there or earlier")
     options = _letter((option.text, option.correct, option.feedback) for option in prediction.options)
-    return PollQuestion(str(escape(prediction.prompt)), options, prediction.asked_at, prediction.shown_at)
+    return PollQuestion(str(format_text(prediction.prompt)), options, prediction.asked_at, prediction.shown_at)
 
 
 def _from_quiz(text: str, step: int) -> PollQuestion:

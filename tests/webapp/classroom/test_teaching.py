@@ -481,3 +481,13 @@ def test_back_from_the_next_item_returns_to_the_crash_that_was_played(open_class
     classroom.press("back")
 
     assert "never sent" in select(classroom.page("projector"), "[data-testid=caption]")[0].text
+
+
+def test_a_slide_stays_on_the_screen_while_the_class_votes_on_it(open_class):
+    classroom = open_class("2 slide\n> The ack comes first.\n? Is `ack()` safe?\n- Use `<T>`\n- [x] No")
+    student = classroom.join()
+    classroom.advance_to("voting")
+
+    for html in (classroom.page("projector"), student.get(classroom.url).text):
+        assert select(html, ".slide-text")[0].text.strip() == "The ack comes first."
+        assert [code.text for code in select(html, "#class-screen code")] == ["ack()", "<T>"]

@@ -8,7 +8,17 @@ from flask import Blueprint, abort, redirect, render_template, request, url_for
 from werkzeug import Response
 
 from lessons.authoring import params
-from webapp.classroom import auth, flow, join_links, lesson_plans, plan_library, rendering, report, service
+from webapp.classroom import (
+    auth,
+    flow,
+    join_links,
+    lesson_plans,
+    plan_library,
+    poll_questions,
+    rendering,
+    report,
+    service,
+)
 from webapp.classroom.poll_results import View
 from webapp.classroom.repository.rooms import Room
 from webapp.classroom.views._editor import parse_or_show_editor
@@ -20,6 +30,7 @@ from webapp.learners import identity
 
 bp = Blueprint("instructor", __name__)
 bp.after_request(identity.private)
+bp.add_app_template_filter(poll_questions.format_text, "poll_text")
 
 PLAN_PAGE = re.compile(r"/teach/plans/[\w?=-]+", re.ASCII)
 MAX_HANDS = 1_000
