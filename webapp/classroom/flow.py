@@ -189,7 +189,8 @@ def _next(plan: Plan, state: State, votes: RoundSummary, now: int) -> Move:
             return Move("Open a second vote", replace(state, phase="voting"))
         return _leave_question(plan, state, votes)
     question = state.find_item(plan).question
-    if question and state.step == question.shown_at and state.poll.rounds:
+    has_seen_results = state.poll.crash and votes.leaders and state.poll.crash != votes.leaders[0]
+    if question and state.step == question.shown_at and state.poll.rounds and not has_seen_results:
         return Move("Reveal the results", replace(state, phase="results"))
     return _advance(plan, state, now)
 

@@ -491,3 +491,15 @@ def test_a_slide_stays_on_the_screen_while_the_class_votes_on_it(open_class):
     for html in (classroom.page("projector"), student.get(classroom.url).text):
         assert select(html, ".slide-text")[0].text.strip() == "The ack comes first."
         assert [code.text for code in select(html, "#class-screen code")] == ["ack()", "<T>"]
+
+
+def test_the_results_of_a_missed_crash_vote_are_revealed_only_once(open_class):
+    classroom = open_class("5 /redelivery two-receipts")
+    classroom.advance_to("voting")
+    classroom.vote(classroom.join(), "B")
+    phases = []
+    while "wrap_up" not in phases:
+        classroom.press()
+        phases.append(classroom.room.state.phase)
+
+    assert phases.count("results") == 1
