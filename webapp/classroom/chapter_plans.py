@@ -37,18 +37,24 @@ def write_plan(chapter: Chapter) -> str:
 
 
 def _write_scene(chapter: Chapter, scene: Scene) -> Iterator[str]:
-    for directive, argument in markdown.DIRECTIVE.findall(scene.text):
-        if directive == "code":
-            code = f"```python\n{dedent(markdown.find_quoted(argument, chapter.folder).text)}\n```"
-            if len(code) <= MAX_SCREEN_CHARACTERS:
-                yield _write_item(f"{SCENE_MINUTES} slide", scene.title, "Read the code aloud. Its run is next.", code)
+    text = scene.text
+    quotes = [match for match in markdown.DIRECTIVE.finditer(text) if match[1] == "code"]
+    introduction = text[: quotes[0].start()] if quotes else ""
+    for quote in quotes:
+        code = f"```python\n{dedent(markdown.find_quoted(quote[2], chapter.folder).text)}\n```"
+        if len(code) <= MAX_SCREEN_CHARACTERS:
+            notes = _to_notes(introduction) if quote is quotes[0] else ""
+            yield _write_item(f"{SCENE_MINUTES} slide", scene.title, f"{notes}\nRead the code aloud.", code)
+            if notes and not _linked_steps(introduction, scene):
+                text = f"\n{text.removeprefix(introduction)}"  # The first line is the heading's.
 
-    notes = _to_notes(scene.text)
+    notes = _to_notes(text)
     if scene.prediction:
         target = f"{_write_run(scene, scene.prediction.shown_at)} {scene.prediction.name}"
         yield _write_item(f"{VOTE_MINUTES} {target}", scene.title, notes)
-    elif not scene.goals and not scene.offers_crashes:
+    elif not scene.offers_crashes and (not scene.goals or _linked_steps(scene.text, scene)):
         yield _write_item(f"{SCENE_MINUTES} {_write_run(scene)}", scene.title, notes)
+        notes = ""
     if scene.offers_crashes:
         yield from _write_crash_votes(scene, notes)
     elif scene.goals:
@@ -58,8 +64,7 @@ def _write_scene(chapter: Chapter, scene: Scene) -> Iterator[str]:
 def _write_run(scene: Scene, last_step: int = 0) -> str:
     """Return the `steps=` flag and the URL that play a scene's run, at least as far as `last_step`."""
     run = get_run(scene.scenario, scene.params)
-    queries = (dict(parse_qsl(urlsplit(url).query)) for _, url in LINK.findall(scene.text) if _is_run(url, scene))
-    names = [scene.step, *(query["step"] for query in queries if "step" in query)]
+    names = [scene.step, *_linked_steps(scene.text, scene)]
     if len(set(names)) == 1:  # The text doesn't walk through the run, so the plan does.
         start, end = run.step_number(scene.step), last_step or run.last
         steps = {**run.key_steps, "last": run.last}
@@ -109,6 +114,12 @@ def _url(scene: Scene, changes: Mapping[str, Any] | None = None, /, **fields: st
     return build_url(
         f"/{scene.scenario.slug}", {name: text for name, text in query.items() if (name, text) != ("step", "1")}
     )
+
+
+def _linked_steps(text: str, scene: Scene) -> list[str]:
+    """Return the steps of the scene's run that the text links to."""
+    queries = (dict(parse_qsl(urlsplit(url).query)) for _, url in LINK.findall(text) if _is_run(url, scene))
+    return [query["step"] for query in queries if "step" in query]
 
 
 def _is_run(url: str, scene: Scene) -> bool:

@@ -260,3 +260,22 @@ def test_anyone_can_teach_a_chapter_with_all_of_its_scenes_and_questions(client,
     assert {scene.title for scene in scenes} <= {item.title for item in plan.items}
     assert all(scene.prediction.prompt in shown for scene in scenes if scene.prediction)
     assert not re.search(r"{{|\]\(|Press Play|below the diagram", " ".join(item.notes for item in plan.items))
+
+
+def chapter_items(slug, title):
+    return [item for item in lesson_plans.parse(plan_library.read_chapter_plans()[slug]).items if item.title == title]
+
+
+def test_the_text_that_introduces_code_is_in_the_notes_of_its_slide():
+    slide, *_, run = chapter_items("dead-letters", "Jobs that can't succeed")
+
+    assert "poison message" in slide.notes
+    assert "poison message" not in run.notes
+
+
+def test_a_run_that_the_text_walks_through_is_played_before_its_optional_work_period():
+    run, work = chapter_items("fan-out", "The fix")
+
+    assert not run.is_optional
+    assert run.last_step > run.first_step
+    assert work.is_activity
