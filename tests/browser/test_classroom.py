@@ -341,3 +341,16 @@ def test_a_long_slide_and_a_long_question_fit_on_the_projector(open_page):
     expect(projector.locator(".choice").last).to_be_in_viewport(ratio=0.999)
     prompt, qr_code = (projector.locator(part).bounding_box() for part in (".prompt", ".join-qr"))
     assert prompt["y"] + prompt["height"] <= qr_code["y"]
+
+
+def test_a_phone_opens_a_work_period_with_its_goals_in_view_below_the_banner(open_page):
+    speaker = start_own_plan(open_page("/teach"), "T\n5 work /job-queue/by-hand?scene=drive-the-queue")
+    student = scan_qr_code(open_page, speaker)
+    press(speaker, "PageDown")
+    press(speaker, "PageDown")
+    student.get_by_role("link", name="Start working").click()
+    expect(student.locator(".return-banner")).to_be_visible()
+
+    expect(student.locator("[id^=goal-]").first).to_be_in_viewport()
+    banner, heading = (student.locator(part).bounding_box() for part in (".return-banner", "#drive-the-queue"))
+    assert banner["y"] + banner["height"] <= heading["y"]

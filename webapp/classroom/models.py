@@ -7,6 +7,7 @@ building the report therefore never run a simulation.
 import json
 from dataclasses import asdict, dataclass, replace
 from typing import Any
+from urllib.parse import parse_qsl, urlsplit
 
 
 @dataclass(frozen=True)
@@ -98,6 +99,12 @@ class PlanItem:
     @property
     def last_step(self) -> int:
         return self.stops[-1]
+
+    @property
+    def goals_url(self) -> str:
+        """The URL that opens at the heading of the item's scene. Without it, a phone scrolls past the scene's goals."""
+        scene = dict(parse_qsl(urlsplit(self.url).query)).get("scene")
+        return f"{self.url}#{scene}" if scene else self.url
 
     def url_at(self, step: int) -> str:
         """Return the URL of a step of this item, without the application's prefix."""

@@ -26,7 +26,11 @@ function show(status) {
   link.textContent = status.phase === "voting" ? "Vote now" : "Back to class";
   lostButton.hidden = status.phase !== "working";
   banner.dataset.phase = status.phase;
+  if (!banner.hidden) return;
+  // The browser would scroll to keep the page still, which leaves its top line under the banner.
+  const top = scrollY;
   banner.hidden = false;
+  scrollTo({ top, behavior: "instant" });
 }
 
 function leave() {
