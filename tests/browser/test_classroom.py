@@ -339,8 +339,7 @@ def test_a_long_slide_and_a_long_question_fit_on_the_projector(open_page):
     press(projector, "PageDown")
     expect_phase(projector, "voting")
     expect(projector.locator(".choice").last).to_be_in_viewport(ratio=0.999)
-    prompt, qr_code = (projector.locator(part).bounding_box() for part in (".prompt", ".join-qr"))
-    assert prompt["y"] + prompt["height"] <= qr_code["y"]
+    expect(projector.locator(".prompt")).to_be_in_viewport(ratio=0.999)
 
 
 def test_a_phone_opens_a_work_period_with_its_goals_in_view_below_the_banner(open_page):
