@@ -50,9 +50,22 @@ function enter(scene) {
 
 let lastAtLine = null;
 let timer;
+/** The scene being read, and the layout in which that was measured. */
+let place = { scene: sceneAtReadingLine(), isSideBySide: sideBySide.matches };
+
+/** Note the reader's place. Zooming or turning a tablet can switch layouts and move every scene, so then restore it. */
+function keepPlace() {
+  if (place.isSideBySide !== sideBySide.matches) {
+    if (place.scene === scenes[0]) scrollTo(0, 0);
+    else place.scene.scrollIntoView();
+    lastAtLine = null;
+  }
+  place = { scene: sceneAtReadingLine(), isSideBySide: sideBySide.matches };
+}
 
 function followReader() {
-  const scene = sceneAtReadingLine();
+  keepPlace();
+  const { scene } = place;
   // A click in a neighboring scene keeps the stage until the reader moves on.
   const hasMovedOn = scene !== lastAtLine || !isInView(currentScene());
   lastAtLine = scene;
@@ -73,20 +86,15 @@ function scrollToCurrentScene() {
   lastAtLine = sceneAtReadingLine();
 }
 
-addEventListener("scroll", () => {
-  clearTimeout(timer);
-  timer = setTimeout(followReader, SETTLE_MS);
-});
+for (const type of ["scroll", "resize"]) {
+  addEventListener(type, () => {
+    keepPlace();
+    clearTimeout(timer);
+    timer = setTimeout(followReader, SETTLE_MS);
+  });
+}
 
 addEventListener("online", followReader);
-
-// Zooming or turning a tablet can switch layouts, which moves every scene. Keep the reader's place.
-sideBySide.addEventListener("change", () => {
-  if (lastAtLine === scenes[0]) scrollTo(0, 0);
-  else lastAtLine?.scrollIntoView();
-  lastAtLine = null;
-  followReader();
-});
 
 // A link in the text plays in its own scene. On a narrow screen, the stage is below that scene's text.
 document.addEventListener("click", (event) => {

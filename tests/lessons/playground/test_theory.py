@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from lessons.playground import monitor
-from lessons.playground.settings import SECOND, JobType, Pool, Rate, Settings, Subscription
+from lessons.playground.settings import SECOND, JobType, Pool, Rate, Settings, Subscription, Traits
 from lessons.playground.simulation import simulate
 
 SEEDS = range(1, 9)
@@ -86,7 +86,8 @@ systems = st.builds(
     pools=st.lists(pools, min_size=1, max_size=2).map(tuple),
     **dict.fromkeys(["tick_ids", "ordered", "hold_delayed", "drop_prefetched"], st.booleans()),
     **dict.fromkeys(["again_as", "serve", "late_ack", "retry", "jitter", "ack", "after_grace"], ...),
-    **dict.fromkeys(["effect", "protection", "on_conflict", "batch", "traits"], ...),
+    **dict.fromkeys(["effect", "protection", "on_conflict", "batch"], ...),
+    traits=st.from_type(Traits).map(lambda traits: replace(traits, retry_spread_ms=abs(traits.retry_spread_ms))),
     **dict.fromkeys(["run_for_ms", "enqueue_again_ms", "dedup_window_ms", "lease_ms", "timeout_ms"], maybe_times),
     **dict.fromkeys(["expiry_ms", "crash_at_ms", "restart_after_ms", "deploy_at_ms"], maybe_times),
     **dict.fromkeys(["lease_check_ms", "backoff_ms", "outage_for_ms", "grace_ms", "data_lag_ms"], st.just(0) | times),
