@@ -33,7 +33,7 @@ def find(driver, selector, timeout_ms=TIMEOUT_MS):
 
 
 def test_learner_steps_crashes_answers_and_solves_an_exercise(firefox, server):
-    firefox.get(f"{server.url}{Stage.URL}?pace=500")
+    firefox.get(f"{server.url}{Stage.URL}?pace=100")
     find(firefox, Stage.at_step(1))
     find(firefox, Stage.NEXT).click()
     find(firefox, Stage.at_step(2))
@@ -42,7 +42,7 @@ def test_learner_steps_crashes_answers_and_solves_an_exercise(firefox, server):
     find(firefox, Stage.at_step(5))
 
     find(firefox, Stage.CRASH_POINT).click()
-    find(firefox, Stage.GOAL_REACHED, 2 * TIMEOUT_MS)
+    find(firefox, Stage.GOAL_REACHED)
 
     find(firefox, Stage.QUESTION_OPTION).click()
     find(firefox, Stage.QUESTION_FEEDBACK)

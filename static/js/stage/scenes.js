@@ -35,15 +35,20 @@ function select(scene) {
   focused?.focus({ preventScroll: true });
 }
 
-/** Show a scene's run as the learner left it, and keep the tab and the speed that they chose. */
-function enter(scene) {
-  const [url, shown] = [new URL(scene.dataset.opens, location.href), new URLSearchParams(location.search)];
-  for (const name of ["tab", "pace"]) {
+/** Return a URL with the learner's current choices for these fields. "Why?" is about one run, so it isn't kept. */
+function withChoices(href, ...names) {
+  const [url, shown] = [new URL(href, location.href), new URLSearchParams(location.search)];
+  for (const name of names) {
     if (shown.has(name) && shown.get(name) !== "why") url.searchParams.set(name, shown.get(name));
     else url.searchParams.delete(name);
   }
+  return url;
+}
+
+/** Show a scene's run as the learner left it. */
+function enter(scene) {
   select(scene);
-  go(url, { replace: true });
+  go(withChoices(scene.dataset.opens, "tab", "pace"), { replace: true });
 }
 
 // Scrolling
@@ -97,23 +102,24 @@ for (const type of ["scroll", "resize"]) {
 addEventListener("online", followReader);
 
 // A link in the text plays in its own scene. On a narrow screen, the stage is below that scene's text.
-document.addEventListener("click", (event) => {
+function prepareLink(event) {
   const link = event.target.closest(".scene a[data-stage]");
   if (!link || slot.contains(link) || event.ctrlKey || event.metaKey || event.shiftKey) return;
+  link.href = withChoices(link.href, "pace");
   select(link.closest(".scene"));
   if (sideBySide.matches) return;
   slot.scrollIntoView();
   if (link.closest(".still")) slot.focus({ preventScroll: true });
-});
+}
+
+document.addEventListener("click", prepareLink, { capture: true }); // before main.js follows the link
 
 // Questions
 
 document.addEventListener("htmx:after:swap", async () => {
   const answer = document.querySelector(".question [data-plays]");
   if (!answer) return;
-  const url = new URL(answer.dataset.plays, location.href);
-  url.searchParams.set("pace", new URLSearchParams(location.search).get("pace") ?? "");
-  if (!url.searchParams.get("pace")) url.searchParams.delete("pace");
+  const url = withChoices(answer.dataset.plays, "pace");
   delete answer.dataset.plays;
   markAnswer();
   select(answer.closest(".scene"));
