@@ -105,6 +105,8 @@ SYMPTOMS = (
         r"duplicat\w*|dupes?|twice|double\w*|multiply\w*|multiplied|again|repeatedly|redeliver\w*|rerun\w*"
         r"|re (run|execut|process|deliver)\w*|reprocess\w*|more than once|(multiple|several|many|two|three|\d+) times",
         "no-error new-id received crash deploy lock-lost timeout error  slow delayed recurring one-type many few",
+        "If your queue claims jobs with PostgreSQL's session locks, as GoodJob does by default, look for a pooler such "
+        "as PgBouncer. In transaction mode it [breaks those locks](/troubleshoot/pool-too-small), and jobs run twice.",
     ),
     Symptom(
         "never-ran",
