@@ -99,7 +99,7 @@ class Database(ABC):
         except DatabaseUnavailable as error:
             if not self._outage_logged:  # Log an outage once, instead of once for each request.
                 self._outage_logged = True
-                log.error("Cannot use the database %s: %s. Nothing is saved until it recovers.", self, error)
+                log.error("Cannot use the database %s: %s. Nothing can be saved for now.", self, error)
             raise
         if write and self._outage_logged:  # Only a write shows that an outage is over: reads work on a full disk too.
             self._outage_logged = False
