@@ -20,6 +20,7 @@ from dataclasses import dataclass
 from .backoff import Backoff, exponential_backoff
 from .database import query, require_autocommit, transaction
 from .outbox import Publish, QueueUnreachable
+from .worker import error_text
 
 SCHEMA = """
 CREATE TABLE orders (
@@ -81,7 +82,8 @@ def relay_outbox(
     """Publish a batch of unsent messages and return how many succeeded.
 
     `claim_ms` must be longer than a batch takes, or another relay will repeat it.
-    A rejected message is retried with backoff, by default for 13 hours.
+    A rejected message is retried with backoff, by default for 13 hours. It is parked
+    after `max_attempts`, or sooner if `backoff` runs out of delays.
 
     A ConnectionError ends the run and is raised again. It counts against the message,
     which may have caused it, unless it is QueueUnreachable.
@@ -98,12 +100,12 @@ def relay_outbox(
             raise
         except Exception as error:
             # SQLite can't store a lone surrogate, such as one from a bad file name.
-            reason = str(error).encode(errors="backslashreplace").decode()
-            attempt = row.attempts + 1
-            if attempt < max_attempts:
-                schedule_retry(db, row, reason, now_ms + backoff(attempt))
-            else:
+            reason = error_text(error).encode(errors="backslashreplace").decode()
+            delay_ms = _retry_delay_ms(row.attempts + 1, max_attempts, backoff)
+            if delay_ms is None:
                 park(db, row, reason, now_ms)
+            else:
+                schedule_retry(db, row, reason, now_ms + delay_ms)
             if isinstance(error, ConnectionError):  # the rest would probably fail too
                 release_rows(db, rows[index + 1 :])
                 raise
@@ -111,6 +113,16 @@ def relay_outbox(
             mark_row_sent(db, row, now_ms)
             published += 1
     return published
+
+
+def _retry_delay_ms(attempt: int, max_attempts: int, backoff: Backoff) -> int | None:
+    """Return the delay after a failed attempt, or None if no retry follows it."""
+    if attempt >= max_attempts:
+        return None
+    try:
+        return backoff(attempt)
+    except (LookupError, OverflowError):  # a list ran out, or a delay grew too large
+        return None
 
 
 def claim_rows(

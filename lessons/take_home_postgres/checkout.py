@@ -170,7 +170,7 @@ def worker(db: Connection[Any], queue: JobQueue, mailer: MailProvider) -> bool:
         fulfill(db, mailer, _parse_order(job.payload))
     except Exception as error:
         permanent = isinstance(error, InvalidAddress | InvalidOrder)
-        queue.fail(job.token, repr(error), permanent)
+        queue.fail(job.token, _error_text(error), permanent)
         if _would_fail_every_job(error):
             raise
         logger.exception("job %s failed", job.id)
@@ -184,6 +184,14 @@ def fulfill(db: Connection[Any], mailer: MailProvider, order: Order) -> None:
     key = f"order-{order['order_id']}"
     process_once(db, "loyalty", key, lambda: db.execute(ADD_POINTS, order))
     _require_done(mailer.send_receipt(order, idempotency_key=f"{key}-receipt"))
+
+
+def _error_text(error: Exception) -> str:
+    """Return an error's repr, or its class name if that fails."""
+    try:
+        return repr(error)
+    except Exception:
+        return type(error).__name__
 
 
 def _would_fail_every_job(error: Exception) -> bool:

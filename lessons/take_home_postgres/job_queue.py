@@ -68,7 +68,12 @@ def default_backoff(attempt: int, cap_ms: int = 3_600_000) -> int:
 
 @dataclass(frozen=True)
 class RetryPolicy:
-    """The attempt limit and backoff for one job type."""
+    """The attempt limit and backoff for one job type.
+
+    `backoff` takes the number of the attempt that failed, and returns a delay in ms. It
+    isn't called for the last attempt, so three attempts need two delays. If it runs out
+    of delays sooner, the next failure dead-letters the job.
+    """
 
     max_attempts: int
     backoff: Callable[[int], int] = default_backoff
@@ -150,14 +155,14 @@ class JobQueue:
         self, token: UUID | None, error: str, permanent: bool = False
     ) -> Literal["retry", "dead", "lost"]:
         """Schedule a retry, or dead-letter the job if retrying is pointless."""
-        error = _storable(error)
+        error = _storable(error, self.db.info.encoding)
         with self._transaction():
             query = f"SELECT {COLUMNS} FROM jobs WHERE token = %s FOR UPDATE"
             job = self._fetch(query, token)
             if job is None:
                 return "lost"
-            policy = self._policy(job)
-            if permanent or job.attempts >= policy.max_attempts:
+            retry_at = None if permanent else self._retry_at(job, job.attempts)
+            if retry_at is None:
                 self._dead_letter(job, error)
                 return "dead"
             self.db.execute(
@@ -165,7 +170,7 @@ class JobQueue:
                 UPDATE jobs SET run_at = %s, token = NULL, last_error = %s
                 WHERE id = %s
                 """,
-                (self._after(policy.backoff(job.attempts)), error, job.id),
+                (retry_at, error, job.id),
             )
             return "retry"
 
@@ -192,6 +197,18 @@ class JobQueue:
     def _policy(self, job: JobRow) -> RetryPolicy:
         return self.policies.get(job.type, RetryPolicy(self.max_attempts, self.backoff))
 
+    def _retry_at(self, job: JobRow, attempt: int) -> datetime | None:
+        """Return when to retry if `attempt` fails now, or None if no retry follows."""
+        policy = self._policy(job)
+        if attempt >= policy.max_attempts:
+            return None
+        try:
+            return self._after(policy.backoff(attempt))
+        except (LookupError, OverflowError):
+            # A list ran out, or a delay grew too large. Raising would roll back the
+            # claim, and leave this job at the front of the queue for every worker.
+            return None
+
     def _lock_next_job(self) -> JobRow | None:
         # SKIP LOCKED passes over a row that another worker is claiming right now.
         return self._fetch(
@@ -207,14 +224,16 @@ class JobQueue:
         # The attempt is counted before the work starts, so a crash counts too. The job
         # also stays hidden for at least its retry delay. Otherwise, a provider that
         # hangs instead of failing would use up hours' worth of attempts in minutes.
-        hidden_ms = max(self.lease_ms, self._policy(job).backoff(job.attempts + 1))
+        hidden_until = self._after(self.lease_ms)
+        if retry_at := self._retry_at(job, job.attempts + 1):
+            hidden_until = max(hidden_until, retry_at)
         return self._fetch(
             f"""
             UPDATE jobs SET attempts = attempts + 1, token = %s, run_at = %s
             WHERE id = %s RETURNING {COLUMNS}
             """,
             uuid4(),
-            self._after(hidden_ms),
+            hidden_until,
             job.id,
         )
 
@@ -256,6 +275,7 @@ def _find_decoding_error(job: JobRow) -> Exception | None:
     return None
 
 
-def _storable(text: str) -> str:
-    """Escape NULs and lone surrogates, which a text column can't hold."""
-    return text.encode(errors="backslashreplace").decode().replace("\0", r"\x00")
+def _storable(text: str, encoding: str) -> str:
+    """Escape what a text column can't hold: NULs, and anything outside `encoding`."""
+    encoded = text.encode(encoding, errors="backslashreplace")
+    return encoded.decode(encoding).replace("\0", r"\x00")

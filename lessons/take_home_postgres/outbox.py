@@ -143,10 +143,19 @@ def _record_failure(
                 + least(2 ^ least(failures, 12), 3600) * interval '1 second'
         WHERE id = %s
         """,
-        (max_attempts, _storable(f"{type(error).__name__}: {error}"), id),
+        (max_attempts, _storable(_error_text(error), db.info.encoding), id),
     )
 
 
-def _storable(text: str) -> str:
-    """Escape NULs and lone surrogates, which a text column can't hold."""
-    return text.encode(errors="backslashreplace").decode().replace("\0", r"\x00")
+def _error_text(error: Exception) -> str:
+    """Return an error's class and message, or only its class if `__str__` fails."""
+    try:
+        return f"{type(error).__name__}: {error}"
+    except Exception:
+        return type(error).__name__
+
+
+def _storable(text: str, encoding: str) -> str:
+    """Escape what a text column can't hold: NULs, and anything outside `encoding`."""
+    encoded = text.encode(encoding, errors="backslashreplace")
+    return encoded.decode(encoding).replace("\0", r"\x00")

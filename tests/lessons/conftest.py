@@ -18,3 +18,17 @@ def unstarted(request):
 
     with closing(coroutine()) as awaitable:
         yield {"coroutine": awaitable, "generator": generator(), "async generator": async_generator()}[request.param]
+
+
+@pytest.fixture(params=["returns None", "raises"])
+def unprintable_error(request):
+    """Return an ApiError on which both `str` and `repr` fail."""
+
+    class ApiError(Exception):
+        def __str__(self):
+            if request.param == "raises":
+                raise KeyError("message")
+
+        __repr__ = __str__
+
+    return ApiError()

@@ -174,6 +174,21 @@ def test_any_error_text_can_be_saved(db):
     assert column(db, "last_error") == [r"no file named caf\udce9"] * 3
 
 
+def test_error_that_cannot_be_printed_fails_only_its_own_row(db, unprintable_error):
+    assert relay_outbox(db, reject("outbox-1", type(unprintable_error)), now_ms=0) == 2
+    assert column(db, "last_error") == ["ApiError", None, None]
+
+
+def test_message_is_parked_when_a_list_of_delays_runs_out(db):
+    def backoff(attempt):
+        return [10][attempt - 1]
+
+    relay_outbox(db, reject("outbox-1"), now_ms=0, backoff=backoff, batch_size=1)
+
+    assert relay_outbox(db, reject("outbox-1"), now_ms=10, backoff=backoff) == 2
+    assert column(db, "parked_at_ms") == [10, None, None]
+
+
 def test_connection_may_return_rows_as_dictionaries(db):
     db.row_factory = lambda cursor, row: dict(sqlite3.Row(cursor, row))
 

@@ -304,6 +304,14 @@ def test_invalid_payload_is_dead_lettered_at_once(db, queue, payload):
     assert [job.attempts for job in queue.dead] == [1]
 
 
+def test_worker_records_an_error_that_cannot_be_printed(db, queue, unprintable_error):
+    queue.enqueue("order-paid", ORDER)
+
+    assert shop.worker(db, queue, Provider(before=[unprintable_error]))
+
+    assert column(db, "SELECT last_error FROM jobs WHERE NOT dead") == ["ApiError"]
+
+
 def test_job_of_another_type_earns_nothing_and_waits_for_a_worker_that_knows_it(db, queue, caplog):
     mailer = Provider()
     outbox.add_message(db, "order-cancelled", ORDER)

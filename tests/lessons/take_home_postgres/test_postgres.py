@@ -116,6 +116,28 @@ def test_job_type_can_have_its_own_attempt_limit_and_backoff(db, clock, reports_
     assert column(db, "SELECT attempts FROM jobs WHERE NOT dead") == [1]
 
 
+@pytest.mark.parametrize(
+    ("max_attempts", "backoff"),
+    [
+        pytest.param(3, lambda attempt: [10, 20][attempt - 1], id="list with one delay per retry"),
+        pytest.param(3, {1: 10, 2: 20}.get, id="None after the last attempt"),
+        pytest.param(25, lambda attempt: [10, 20][attempt - 1], id="list that runs out"),
+        pytest.param(25, lambda attempt: [10, 20, 10**18][attempt - 1], id="delay that overflows"),
+    ],
+)
+def test_job_with_two_delays_gets_three_attempts_and_does_not_block_the_next(queue, clock, max_attempts, backoff):
+    queue.policies = {"send-login-code": job_queue.RetryPolicy(max_attempts, backoff)}
+    queue.enqueue("send-login-code", {})
+
+    for _ in range(3):
+        queue.fail(queue.claim().token, "503")
+        clock.advance(20)
+    queue.enqueue("send-receipt", {})
+
+    assert [(job.attempts, job.last_error) for job in queue.dead] == [(3, "503")]
+    assert queue.claim().type == "send-receipt"
+
+
 def test_stale_token_cannot_ack_or_fail_a_redelivered_job(queue, clock):
     queue.enqueue("send-receipt", {"order_id": 1})
     first = queue.claim()
@@ -271,6 +293,21 @@ def test_any_error_text_can_be_saved(queue, db, permanent):
     assert column(db, "SELECT last_error FROM jobs") == [ESCAPED]
 
 
+def test_error_text_can_be_saved_in_a_database_that_does_not_use_utf8(queue, db):
+    db.execute("SET client_encoding = 'LATIN1'")  # A connection to a LATIN1 database starts with this.
+    queue.enqueue("send-receipt", {})
+    outbox.add_message(db, "send-receipt", {})
+
+    def publish(*message):
+        raise ValueError("café: ₦5")
+
+    queue.fail(queue.claim().token, "café: ₦5")
+    outbox.relay_batch(db, publish)
+
+    assert column(db, "SELECT last_error FROM jobs") == [r"café: \u20a65"]
+    assert column(db, "SELECT last_error FROM outbox") == [r"ValueError: café: \u20a65"]
+
+
 @pytest.mark.parametrize("setting", ["max_attempts", "lease_ms"])
 def test_settings_must_be_positive(db, setting):
     with pytest.raises(ValueError, match=setting):
@@ -378,6 +415,18 @@ def test_rejected_row_backs_off_and_is_parked_while_the_rows_behind_it_are_sent(
     assert outbox.requeue(db, bad_id)
     assert column(db, "SELECT failures FROM outbox") == [0, 0]
     assert outbox.relay_batch(db, print) == 1
+
+
+def test_error_that_cannot_be_printed_fails_only_its_own_row(db, unprintable_error):
+    outbox.add_message(db, "bad", {})
+    outbox.add_message(db, "good", {})
+
+    def publish(type, payload, id):
+        if type == "bad":
+            raise unprintable_error
+
+    assert outbox.relay_batch(db, publish) == 1
+    assert column(db, "SELECT last_error FROM outbox ORDER BY id") == ["ApiError", None]
 
 
 def test_retry_delay_counts_from_the_failure_and_not_from_the_start_of_a_slow_publish(db):
