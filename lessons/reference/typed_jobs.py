@@ -11,10 +11,12 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Generic, TypeVar, cast
 
+from .hardened_queue import HardenedQueue
 from .job_queue import JobQueue, Payload
 from .worker import Handler
 
 P = TypeVar("P", bound=Payload)
+AnyQueue = JobQueue | HardenedQueue
 
 
 @dataclass(frozen=True)
@@ -23,7 +25,7 @@ class JobType(Generic[P]):
 
     name: str
 
-    def enqueue(self, queue: JobQueue, payload: P, id: str) -> str:
+    def enqueue(self, queue: AnyQueue, payload: P, id: str) -> str:
         return queue.enqueue(self.name, payload, id)
 
     def handler(self, handle: Callable[[P], object]) -> Handler:
