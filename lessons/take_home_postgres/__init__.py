@@ -5,6 +5,7 @@ copy any one of them into your own project. checkout.py shows them working toget
 and example.py runs it. Run each module's SCHEMA once.
 
 Producers can use any synchronous connection. Checkout, workers, relays and consumers
-need `autocommit=True`, and raise ValueError without it. On their connections, set
-`idle_in_transaction_session_timeout`, so that a frozen process loses its row locks.
+need `autocommit=True`, and raise ValueError without it. They also depend on READ
+COMMITTED, `prepare_threshold=None` and `idle_in_transaction_session_timeout`, so open
+their connections as `connect` in example.py does.
 """

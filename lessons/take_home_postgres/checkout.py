@@ -1,7 +1,7 @@
 """The "Build it" checkout, relay and worker on PostgreSQL.
 
 It uses the three modules next to it. Run every module's
-SCHEMA once, and open each connection with autocommit=True.
+SCHEMA once, and open each connection as example.py does.
 Call `relay` and `worker` in loops, in as many processes as
 you like, and sleep briefly whenever they have no work. If
 one raises, let the process exit and be restarted.

@@ -24,6 +24,21 @@ class PrintingProvider:
         print(f"Sent a receipt to {order['email']} ({idempotency_key})", flush=True)
 
 
+def connect(url: str) -> psycopg.Connection[Any]:
+    """Open a connection with the settings that this package depends on."""
+    # Prepared statements are off. They can fail behind a pooler, and a plan that was
+    # made while the queue was nearly empty scans the whole table once it fills up.
+    db = psycopg.connect(url, autocommit=True, prepare_threshold=None)
+    # At a stricter level, processes that want the same row get serialization errors.
+    # The first line covers `db.transaction()`, even behind a pooler, and the second
+    # covers the statements outside those blocks.
+    db.isolation_level = psycopg.IsolationLevel.READ_COMMITTED
+    db.execute("SET default_transaction_isolation = 'read committed'")
+    # Without this, a process that freezes inside a transaction keeps its row locks.
+    db.execute("SET idle_in_transaction_session_timeout = '1min'")
+    return db
+
+
 def create_tables(db: psycopg.Connection[Any]) -> None:
     with db.transaction():
         for module in (checkout, outbox, job_queue, idempotent_consumer):
@@ -76,9 +91,7 @@ def main() -> None:
         parser.error("set DATABASE_URL, for example to postgresql:///shop")
 
     logging.basicConfig(level=logging.INFO)
-    with psycopg.connect(url, autocommit=True) as db:
-        # Without this, a process that freezes inside a transaction keeps its row locks.
-        db.execute("SET idle_in_transaction_session_timeout = '1min'")
+    with connect(url) as db:
         if args.command == "setup":
             create_tables(db)
         elif args.command == "pay":
