@@ -87,6 +87,12 @@ def relay_outbox(
 
     A ConnectionError ends the run and is raised again. It counts against the message,
     which may have caused it, unless it is QueueUnreachable.
+
+    A failure is only counted if the relay survives it and still holds the claim. A
+    message that kills the relay, or whose publish hangs, is never parked, and blocks
+    the rows behind it in its batch. Give `publish` a timeout, and alert when the oldest
+    row that is neither sent nor parked stays the same for minutes. To park it by hand,
+    run `UPDATE outbox SET parked_at_ms = unixepoch() * 1000 WHERE id = ...`.
     """
     published = 0
     rows = claim_rows(db, now_ms, batch_size, claim_ms)

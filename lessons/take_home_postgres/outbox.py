@@ -65,6 +65,12 @@ def relay_batch(
     A connection error from `publish` ends the batch and is raised again. It counts
     against the message, which may have caused it, unless it is QueueUnreachable.
     Raises ValueError without autocommit.
+
+    A failure is only counted if the relay and its connection survive it. A message that
+    kills the relay, or whose publish outlasts `idle_in_transaction_session_timeout`, is
+    never parked, and blocks the rows behind it. Give `publish` a shorter timeout than
+    that one, and alert on the oldest unsent row. README.md has the query. To park the
+    row by hand, run `UPDATE outbox SET parked = true WHERE id = ...`.
     """
     _require_autocommit(db)
     sent = 0
