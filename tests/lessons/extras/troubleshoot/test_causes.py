@@ -117,6 +117,7 @@ def test_a_line_for_a_tool_links_to_its_documentation():
     ("setting", "warning"),
     [
         ("appendonly", "CONFIG SET appendonly yes"),
+        ("restart.*noeviction", "CONFIG SET appendonly yes"),
         (r"Retry\b.*interval", "--with-scheduler"),
         ("removeOnFail", "deletes"),
         ("acks_late=True|task_acks_late", "twice|redelivery"),
