@@ -4,7 +4,10 @@ import re
 import subprocess
 import sys
 from pathlib import Path
+from types import SimpleNamespace
 
+from lessons.chapters.c05_redelivery import programs, scenarios
+from lessons.simulation import facts
 from webapp import create_app
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -21,6 +24,25 @@ def test_the_example_of_a_page_level_test_passes(tmp_path, monkeypatch):
     (tmp_path / "test_example.py").write_text(example, encoding="utf-8")
 
     subprocess.run([sys.executable, "-m", "pytest", "-q"], cwd=tmp_path, check=True)
+
+
+def paste(code, module):
+    """Return the names that a module would have with `code` added. Fail if the code replaces one of them."""
+    names = dict(vars(module))
+    exec(code, names)
+    assert [name for name, value in vars(module).items() if names[name] is not value] == []
+    return names
+
+
+def test_the_example_of_a_scenario_runs_without_replacing_any_of_its_chapters_code():
+    section = read("docs/authoring.md").partition("### Add a scenario")[2]
+    program, declaration = re.findall(r"```python\n(.*?)```", section, re.DOTALL)[:2]
+
+    names = paste(declaration, scenarios)
+    names["programs"] = SimpleNamespace(**paste(program, programs))
+    recording = names["RESTART"].record(names["RestartSettings"]())
+
+    assert sum(isinstance(step.fact, facts.SideEffect) for step in recording.steps) == 2
 
 
 def test_the_boxes_that_the_docs_list_are_on_the_page_that_they_name(tmp_path):
