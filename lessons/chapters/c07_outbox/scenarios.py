@@ -245,7 +245,6 @@ SCENARIOS = [
             "replayed": first(facts.RowsWritten, actor="the operator", verb="update"),
         },
         controls=[Control("operator")],
-        advanced=True,
     ),
     Scenario(
         name="held-row",
@@ -262,7 +261,6 @@ SCENARIOS = [
             "second-publish": nth(2, facts.Enqueued),
         },
         controls=[Control("relay")],
-        advanced=True,
     ),
     Scenario(
         name="late-commit",
@@ -279,7 +277,6 @@ SCENARIOS = [
             "second-poll": nth(2, facts.RowsRead),
         },
         controls=[Control("relay")],
-        advanced=True,
     ),
 ]
 

@@ -170,7 +170,8 @@ def check_any_settings(scenario, examples):
             assert run.outcome(number).label
             assert render_diagram(scenario.diagram(moment))
             assert moment.fact.cause is None or moment.fact.cause < number
-        assert not run.end.steps(facts.Vanished) or scenario.advanced
+        if scenario.slug != "dead-letters/atomic-replay":  # This scenario is about losing a job.
+            assert not run.end.steps(facts.Vanished)
         check_unfinished_work_is_mentioned(run)
 
     check()

@@ -111,4 +111,4 @@ def _render_scenes(cause: Cause) -> Markup:
         step=len(frames),
         root=root(),
     )
-    return render("_sides.html", view=view, log_rows=0)
+    return render("_sides.html", view=view)
