@@ -1,5 +1,6 @@
 """The build is reproducible, and the wheel contains everything it needs."""
 
+import ast
 import gzip
 import json
 import os
@@ -9,10 +10,12 @@ import subprocess
 import sys
 import tomllib
 import zipfile
+from itertools import chain
 from pathlib import Path
 
 import brotli
 import pytest
+from hatchling.builders.sdist import SdistBuilder
 
 ROOT = Path(__file__).resolve().parent.parent
 NPM = ROOT / "webapp" / "npm"
@@ -51,6 +54,35 @@ def test_build_dependencies_are_pinned_exactly():
     ]
 
     assert [pin for pin in pins if not re.fullmatch(r"[@\w./-]+==\d+(\.\d+)+", pin)] == []
+
+
+def imported_packages(path):
+    """Yield the top-level name of each absolute import in a Python file."""
+    for node in ast.walk(ast.parse(path.read_bytes())):
+        if isinstance(node, ast.Import):
+            yield from (alias.name.partition(".")[0] for alias in node.names)
+        elif isinstance(node, ast.ImportFrom) and node.level == 0:
+            yield node.module.partition(".")[0]
+
+
+def test_every_imported_package_is_declared():
+    project = tomllib.loads(read("pyproject.toml"))["project"]
+    requirements = chain(project["dependencies"], *project["optional-dependencies"].values())
+    declared = {re.match(r"[\w-]+", requirement)[0].replace("-", "_") for requirement in requirements}
+    paths = [*ROOT.glob("lessons/**/*.py"), *ROOT.glob("webapp/**/*.py")]
+    imported = {name for path in paths if NPM not in path.parents for name in imported_packages(path)}
+
+    # Only the type checker imports typing_extensions.
+    assert imported - declared - sys.stdlib_module_names == {"lessons", "webapp", "typing_extensions"}
+
+
+def test_sdist_contains_everything_but_the_configuration_for_git(tracked_files):
+    included = {file.relative_path for file in SdistBuilder(str(ROOT)).recurse_included_files()}
+    included.add("pyproject.toml")  # Hatchling always adds this file.
+
+    assert [
+        name for name in tracked_files if name not in included and not name.startswith((".git", ".pre-commit"))
+    ] == []
 
 
 def test_npm_lock_file_has_checksums_and_no_registry_urls():
