@@ -12,11 +12,13 @@ async function press(id) {
   const link = document.getElementById(id);
   if (!link || link.ariaDisabled) return;
   const { edits, plays } = link.dataset;
+  const isCheck = link.matches(".check a");
   const hadFocus = link === document.activeElement;
   await go(withPace(plays ?? urlOf(link)), { quiet: !plays });
   // The update may have replaced the link. Don't take the focus back from a reader who has moved on.
   if (hadFocus && document.activeElement === document.body) document.getElementById(id)?.focus();
   if (plays) {
+    if (isCheck) puzzle.scrollIntoView({ block: "nearest" });
     puzzle.parentElement.querySelector(".goal-feedback").scrollIntoView({ block: "nearest" });
     return;
   }
