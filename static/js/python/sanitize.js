@@ -17,7 +17,7 @@ const ATTRIBUTES = words(`
   aria-current aria-disabled aria-hidden aria-label aria-labelledby
   data-announce data-announce-key
   data-at-step data-box data-lines data-pace data-position data-stage data-status data-step data-testid
-  d dur fill height path transform viewBox width x y
+  d dur fill font-size height path transform viewBox width x y
 `);
 // Any other class could borrow the look of the site's own parts, or change how the page's scripts treat an element.
 const CLASSES = words(`
