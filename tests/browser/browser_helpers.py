@@ -15,10 +15,20 @@ from playwright.sync_api import Page, ViewportSize, expect
 
 ROOT = Path(__file__).resolve().parents[2]
 CHROMIUM_NAMES = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
-DESKTOP = ViewportSize(width=1366, height=768)
-PHONE = ViewportSize(width=390, height=844)
 TIMEOUT_MS = 15_000
 PYTHON_TIMEOUT_MS = 120_000  # Compiling Pyodide is slow on a busy machine.
+
+# These are windows, not screens: a browser's bars take 140 to 180 px of a screen's height.
+DESKTOP = ViewportSize(width=1280, height=585)  # a 1080p laptop at 150% scaling
+LARGE_DESKTOP = ViewportSize(width=1536, height=730)  # the same laptop at 125%
+SIDEWAYS_TABLET = ViewportSize(width=1024, height=698)
+PHONE = ViewportSize(width=390, height=664)  # an iPhone 13
+SMALL_PHONE = ViewportSize(width=360, height=640)
+SIDEWAYS_PHONE = ViewportSize(width=667, height=331)
+NARROWEST = ViewportSize(width=320, height=640)  # WCAG 1.4.10, Reflow
+ZOOMED_200 = ViewportSize(width=683, height=312)  # a 768p laptop at 200% zoom
+ZOOMED_400 = ViewportSize(width=320, height=256)
+EMBED = ViewportSize(width=720, height=480)
 
 
 class Stage:

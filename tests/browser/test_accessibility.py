@@ -1,13 +1,11 @@
 """Every chapter, and one page of each other kind, passes axe and fits the screen."""
 
 import pytest
-from browser_helpers import DESKTOP
+from browser_helpers import DESKTOP, NARROWEST, SIDEWAYS_PHONE
 from playwright.sync_api import expect
 
 from lessons.catalog import contents
 
-NARROWEST = {"width": 320, "height": 640}  # WCAG 1.4.10, Reflow
-SIDEWAYS = {"width": 667, "height": 331}
 CHAPTERS = [f"/{chapter.slug}" for chapter in contents.pages()]
 PATHS = [*CHAPTERS, "/", "/practice/sms-consumer?crash=once", "/progress", "/glossary", "/teach"]
 
@@ -32,7 +30,7 @@ def test_pages_pass_axe_and_do_not_scroll_sideways(open_page, violations, viewpo
 
 
 def test_the_buttons_of_a_review_do_not_cover_the_line_that_has_the_focus(open_page):
-    page = open_page("/build?review=1", viewport=SIDEWAYS, reduced_motion="reduce")
+    page = open_page("/build?review=1", viewport=SIDEWAYS_PHONE, reduced_motion="reduce")
     lines = page.locator("label.diff-line")
     lines.first.locator("input").focus()
 

@@ -3,9 +3,8 @@
 import re
 
 import pytest
+from browser_helpers import PHONE
 from playwright.sync_api import expect
-
-PHONE = {"width": 390, "height": 844}
 
 
 def test_a_learner_fixes_the_consumer_with_quick_key_presses(open_page, violations):

@@ -1,6 +1,5 @@
+from browser_helpers import PHONE
 from playwright.sync_api import expect
-
-PHONE = {"width": 390, "height": 844}
 
 
 def button(page, consumer, statement):
