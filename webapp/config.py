@@ -52,7 +52,7 @@ SETTINGS = {
     "SHUTDOWN_DELAY_S": Setting(0, "QUEUE_LAB_SHUTDOWN_DELAY_S", parse_count),
     # The URL path to serve the site under, such as "/queue-lab".
     "PREFIX": Setting("", "QUEUE_LAB_PREFIX"),
-    # Class mode: a browser on the server's own machine can teach without the instructor key.
+    # Class mode: a browser on the server's own machine can sign in with a one-time link instead of the instructor key.
     "CLASS": Setting(False),
     # On a shared server, the key that instructors enter to start a class. Without it, only class mode can teach.
     "INSTRUCTOR_KEY": Setting("", "QUEUE_LAB_INSTRUCTOR_KEY"),

@@ -5,23 +5,38 @@ from collections.abc import Callable
 from pathlib import Path
 from wsgiref.types import WSGIApplication
 
+from flask import Flask
 from werkzeug.serving import is_running_from_reloader, run_simple
 from werkzeug.wrappers import Response
+
+from webapp.util.network import WILDCARD_TO_LOOPBACK, Address
 
 PROJECT_ROOT = Path(__file__).resolve().parent.parent
 WATCHED_FOLDERS = ("lessons", "static", "templates", "webapp")
 IGNORED_FOLDERS = {"__pycache__", "node_modules", "vendor"}
 
 
-def serve_with_reloader(create_app: Callable[[], WSGIApplication], host: str, port: int) -> None:
+def serve_with_reloader(create_app: Callable[[], Flask], host: str, port: int) -> None:
     """Serve until interrupted. If the application fails to start, print the error and wait for the next edit."""
     app: WSGIApplication = Response("Queue Lab failed to start. See the terminal for the error.\n", status=500)
     if is_running_from_reloader():  # The parent process only restarts its child, so it needs no application.
         try:
-            app = create_app()
+            flask_app = create_app()
+            if flask_app.config["CLASS"]:
+                _print_sign_in_link(flask_app, host, port)
+            app = flask_app
         except Exception:
             traceback.print_exc()
     run_simple(host, port, app, threaded=True, use_reloader=True, reloader_type="stat", extra_files=_source_files())
+
+
+def _print_sign_in_link(app: Flask, host: str, port: int) -> None:
+    # A mistake in the application's modules would stop the reloader if they were imported at the top.
+    from webapp.classroom.auth import issue_sign_in_link
+
+    origin = Address(ip=WILDCARD_TO_LOOPBACK.get(host, host), name="").url(port)
+    prefix = app.config["APPLICATION_ROOT"].rstrip("/")
+    print(f"Sign in to teach: {origin}{prefix}{issue_sign_in_link(app)}", flush=True)
 
 
 def _source_files() -> list[str]:

@@ -88,18 +88,26 @@ def start_python(module: str, *args: str) -> Iterator[Server]:
 @contextmanager
 def start_nginx(first: Server, second: Server) -> Iterator[Server]:
     """Run the deployment guide's nginx.conf in front of two instances. X-Instance says which one responded."""
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        port = probe.getsockname()[1]
-    temp_paths = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "scgi", "uwsgi"))
     changes = {
         "app1:8000": f"127.0.0.1:{first.port}",
         "app2:8000": f"127.0.0.1:{second.port}",
-        "listen 8080;": f"listen 127.0.0.1:{port}; add_header X-Instance $upstream_addr; {temp_paths}",
+        "listen 8080;": "listen 8080; add_header X-Instance $upstream_addr;",
         "/var/cache/queue-lab": "static",
     }
     config = (ROOT / "docs/deploy/nginx.conf").read_text()
     for old, new in changes.items():
         config = config.replace(old, new)
+    with start_nginx_with(config) as server:
+        yield server
+
+
+@contextmanager
+def start_nginx_with(config: str) -> Iterator[Server]:
+    """Run nginx with the text of a configuration file. A free port replaces the one in its `listen 8080;`."""
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        port = probe.getsockname()[1]
+    temp_paths = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "scgi", "uwsgi"))
+    config = config.replace("listen 8080;", f"listen 127.0.0.1:{port}; {temp_paths}")
     with TemporaryDirectory() as directory:
         Path(directory, "nginx.conf").write_text(config)
         # Without a master process, nginx keeps the current user and leaves no workers behind when it is killed.

@@ -1,12 +1,12 @@
 """Helpers shared by the browser tests."""
 
 import os
+import re
 import shutil
 import socket
 import subprocess
 import sys
 import tempfile
-import time
 from pathlib import Path
 from typing import NoReturn, Self
 
@@ -69,19 +69,17 @@ class Server:
     def start(self) -> None:
         """Start the server and wait until it accepts connections. A restart keeps the port and the data."""
         command = [sys.executable, "-m", "webapp.cli", "--port", str(self.port), "--database", self.data.name]
-        self.process = subprocess.Popen([*command, *self.options], cwd=ROOT, stdout=subprocess.DEVNULL)
-        deadline = time.monotonic() + 60
-        while self.process.poll() is None and time.monotonic() < deadline:
-            with socket.socket() as probe:
-                if probe.connect_ex(("127.0.0.1", self.port)) == 0:
-                    return
-            time.sleep(0.05)
-        self.kill()
-        pytest.fail("The server did not start.")
+        self.process = subprocess.Popen([*command, *self.options], cwd=ROOT, stdout=subprocess.PIPE, text=True)
+        link = re.search(r"http://\S+", self.process.stdout.readline())
+        if not link:
+            self.kill()
+            pytest.fail("The server did not start.")
+        self.printed_link = link[0]
 
     def kill(self) -> None:
         self.process.kill()
         self.process.wait()
+        self.process.stdout.close()
 
 
 def find_chromium() -> str | None:

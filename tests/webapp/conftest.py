@@ -1,10 +1,12 @@
 """Fixtures for web tests: applications, clients and parsed pages."""
 
+import os
 from functools import cache
 
 import pytest
 from bs4 import BeautifulSoup
 
+from tests.benchmarks.servers import find_nginx
 from webapp import create_app
 
 
@@ -41,3 +43,9 @@ def soup(app):
         return BeautifulSoup(response.text, "html.parser")
 
     return get
+
+
+@pytest.fixture
+def require_nginx():
+    if not find_nginx():
+        (pytest.fail if os.environ.get("CI") else pytest.skip)("needs nginx (apt install nginx-light)")

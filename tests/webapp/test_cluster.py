@@ -2,7 +2,6 @@
 
 import asyncio
 import copy
-import os
 import re
 import signal
 import threading
@@ -17,8 +16,10 @@ from lessons.catalog import contents
 from lessons.simulation.recorder import STEP_LIMIT
 from tests.benchmarks.client import Browser, wait_until
 from tests.benchmarks.lecture import open_lecture, vote_at_once
-from tests.benchmarks.servers import ROOT, find_nginx, start_gunicorn, start_nginx
+from tests.benchmarks.servers import ROOT, start_gunicorn, start_nginx
 from webapp.runs import workers
+
+pytestmark = pytest.mark.usefixtures("require_nginx")
 
 STUDENTS = 40
 
@@ -52,12 +53,6 @@ class Cluster:
             blocker.close()
             observer.close()
         await voting
-
-
-@pytest.fixture(autouse=True)
-def _require_nginx():
-    if not find_nginx():
-        (pytest.fail if os.environ.get("CI") else pytest.skip)("needs nginx (apt install nginx-light)")
 
 
 @pytest.fixture

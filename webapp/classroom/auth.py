@@ -8,7 +8,7 @@ import hmac
 import secrets
 import time
 
-from flask import after_this_request, current_app, request
+from flask import Flask, after_this_request, current_app, request
 from werkzeug import Response
 
 from webapp.classroom.repository.rooms import Room
@@ -18,6 +18,7 @@ from webapp.http.urls import link
 from webapp.logs import warn_once
 
 SIGN_IN_COOKIE = "instructor_sign_in"  # Proves that the browser has entered the instructor key, and says until when.
+LAPTOP_COOKIE = "laptop_sign_in"  # Proves that the browser has opened the link from --class, and says until when.
 INSTRUCTOR_COOKIE = "instructor"  # Says which rooms and plans are this browser's. It's useless without a sign-in.
 REMOTE_COOKIE = "remote"  # Lets a paired browser, such as the instructor's phone, control one room.
 STUDENT_COOKIE = "student"
@@ -25,7 +26,7 @@ STUDENT_COOKIE = "student"
 # browser's requests a waiting line of their own (see `webapp.http.limits`).
 PASS_COOKIE = "class_pass"
 
-SIGN_IN_LIFETIME_S = 12 * 3600  # Using the site doesn't extend a sign-in. The instructor must enter the key again.
+SIGN_IN_LIFETIME_S = 12 * 3600  # Using the site doesn't extend a sign-in. The instructor must sign in again.
 SIGN_IN_GRACE_S = 4 * 3600  # An expired sign-in can still finish its own classes, but can't start any.
 CLASS_LIFETIME_S = 2 * 24 * 3600  # As long as a room and its report can last.
 PLANS_LIFETIME_S = 400 * 24 * 3600  # The longest that browsers keep a cookie, so saved plans are there next year.
@@ -38,9 +39,43 @@ UNUSED_ROOM_S = 3600  # The passes of a room that nobody has read for this long 
 _seen_rooms: dict[str, tuple[str, float]] = {}
 
 
-def is_class_laptop() -> bool:
-    """Return whether the server runs with --class and this request comes from the same machine."""
-    return bool(current_app.config["CLASS"]) and is_local_request()
+def issue_sign_in_link(app: Flask) -> str:
+    """Return the path of a new link that signs one browser in, for --class to print. It excludes the prefix.
+
+    The token is in the fragment, which browsers don't send, so it never reaches a request log.
+    """
+    token = secrets.token_hex(16)
+    app.extensions["unused_link_hashes"] = {hash_token(token)}
+    return f"/teach/link#{token}"
+
+
+def sign_in_with_link(token: str) -> bool:
+    """Use up the sign-in link's token and sign this browser in. Return False if the token or the request is refused."""
+    if not is_local_request():
+        return False
+    try:
+        # Checking and removing are one step, so two requests can't both use the token.
+        current_app.extensions.get("unused_link_hashes", set()).remove(hash_token(token))
+    except KeyError:
+        return False
+    expires_at = int(time.time()) + SIGN_IN_LIFETIME_S
+    proof = _derive_laptop_proof(str(expires_at))
+    set_cookie(LAPTOP_COOKIE, proof, "/teach", lifetime_s=SIGN_IN_LIFETIME_S + SIGN_IN_GRACE_S)
+    return True
+
+
+def is_class_laptop(grace_s: int = 0) -> bool:
+    """Return whether this browser is on the machine that runs --class, and has signed in with its link.
+
+    A local request isn't enough, because it may come from a proxy, a forwarded port or another user's account.
+    """
+    proof = request.cookies.get(LAPTOP_COOKIE, "")
+    if not (proof and current_app.config["CLASS"] and is_local_request()):
+        return False
+    expires_at, _, _signature = proof.partition(".")
+    if not hmac.compare_digest(proof.encode(), _derive_laptop_proof(expires_at).encode()):
+        return False
+    return time.time() < int(expires_at) + grace_s
 
 
 def may_teach() -> bool:
@@ -62,6 +97,7 @@ def sign_in(key: str) -> bool:
 def sign_out() -> None:
     """Delete every cookie that lets this browser teach or that leads to its classes and plans."""
     set_cookie(SIGN_IN_COOKIE, "", lifetime_s=0)
+    set_cookie(LAPTOP_COOKIE, "", "/teach", lifetime_s=0)
     set_cookie(INSTRUCTOR_COOKIE, "", lifetime_s=0)
     set_cookie(REMOTE_COOKIE, "", "/teach", lifetime_s=0)
     set_cookie(PASS_COOKIE, "", "/teach", lifetime_s=0)
@@ -70,7 +106,7 @@ def sign_out() -> None:
 def may_control(room: Room) -> bool:
     """Return whether this browser may control a room and see its notes and report."""
     is_owner = hmac.compare_digest(room.instructor_hash, read_identity(INSTRUCTOR_COOKIE))
-    return (is_owner and _is_signed_in(SIGN_IN_GRACE_S)) or is_class_laptop() or is_paired(room)
+    return (is_owner and _is_signed_in(SIGN_IN_GRACE_S)) or is_class_laptop(SIGN_IN_GRACE_S) or is_paired(room)
 
 
 def note_room(room: Room) -> None:
@@ -185,6 +221,16 @@ def _derive_proof(expires_at: str) -> str:
     key = current_app.config["INSTRUCTOR_KEY"]
     message = f"queue-lab instructor {expires_at}"
     signature = hmac.new(key.encode(), message.encode(), "sha256").hexdigest()
+    return f"{expires_at}.{signature}"
+
+
+def _derive_laptop_proof(expires_at: str) -> str:
+    """Return the value of the laptop's cookie: its expiry time, signed with the database's key to survive a restart.
+
+    A new instructor key changes it, so that one step signs everyone out.
+    """
+    message = f"laptop {expires_at} {hash_token(current_app.config['INSTRUCTOR_KEY'])}"
+    signature = hmac.new(get_database().secret_key(), message.encode(), "sha256").hexdigest()
     return f"{expires_at}.{signature}"
 
 

@@ -55,9 +55,10 @@ def allow_inline_script(app: Flask, source: str) -> Markup:
 
 
 def is_local_request() -> bool:
-    """Return whether the current request comes directly from the server's own machine.
+    """Return whether the current request appears to come directly from the server's own machine.
 
-    A proxied request never counts, even if the proxy is local. Checking the Host header defeats DNS rebinding.
+    A local proxy that adds no header passes this check, so never grant access on it alone. Checking the Host header
+    defeats DNS rebinding.
     """
     proxied = "X-Forwarded-For" in request.headers or "Forwarded" in request.headers
     return not proxied and is_local(request.host) and client_network(request) in ("127.0.0.1", "::1")

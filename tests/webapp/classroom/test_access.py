@@ -16,13 +16,6 @@ from webapp.http import limits, sse
 CAMPUS = {"REMOTE_ADDR": "198.51.100.7"}
 
 
-@pytest.fixture(scope="module")
-def laptop(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("laptop")
-    (folder / "plan.md").write_text("# Mine\n<!-- /redelivery -->\nNote: Secret notes", encoding="utf-8")
-    return create_app({"TESTING": True, "DATABASE": folder, "CLASS": True, "PLAN": folder / "plan.md"})
-
-
 def test_a_shared_server_needs_the_instructor_key(client):
     assert client.post("/teach/sign-in", data={"key": "wrong"}).status_code == 403
     assert client.post("/teach", data={"name": "30-minutes"}).status_code == 403
@@ -33,35 +26,12 @@ def test_a_short_instructor_key_is_rejected(tmp_path):
         create_app({"DATABASE": tmp_path, "INSTRUCTOR_KEY": "short"})
 
 
-def test_class_mode_needs_no_key_on_the_laptop_itself(laptop):
-    speaker_url = laptop.test_client().post("/teach", data={"name": "your-plan"}).location
-    other_browser = laptop.test_client()
-
-    assert speaker_url in other_browser.get("/teach").text
-    assert other_browser.get(speaker_url).status_code == 200
-
-
-@pytest.mark.parametrize("origin", [{"environ_base": CAMPUS}, {"base_url": "http://rebound.example"}])
-def test_class_mode_lets_nobody_else_teach(laptop, origin):
-    client = laptop.test_client()
-
-    assert client.post("/teach/sign-in", data={"key": ""}, **origin).status_code == 403
-    assert client.post("/teach", data={"name": "your-plan"}, **origin).status_code == 403
-    assert "Mine" not in client.get("/teach", **origin).text
-    assert client.get("/teach/plans/your-plan/plan.md", **origin).status_code == 404
-
-
 def test_students_and_other_instructors_cannot_reach_a_rooms_instructor_pages(classroom, open_class):
     for client in (classroom.join(), open_class().instructor):
         for path in ("speaker", "projector", "remote", "speaker/stream", "report", "report.csv", "handout"):
             assert client.get(f"{classroom.teach_url}/{path}").status_code == 403
         for path in ("move", "settings", "hands", "pair", "reset-access"):
             assert client.post(f"{classroom.teach_url}/{path}").status_code == 403
-
-
-@pytest.mark.parametrize("header", ["X-Forwarded-For", "Forwarded"])
-def test_a_proxy_on_the_laptop_does_not_make_its_visitors_instructors(laptop, header):
-    assert laptop.test_client().post("/teach", data={"name": "your-plan"}, headers={header: "x"}).status_code == 403
 
 
 @pytest.mark.parametrize("scheme", ["http", "https"])

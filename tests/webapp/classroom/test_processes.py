@@ -1,4 +1,4 @@
-"""A class on real servers: kill -9, two processes that share a database, and a client that stops reading."""
+"""A class on real servers: kill -9, a proxy, two processes that share a database, and a client that stops reading."""
 
 import json
 import re
@@ -12,6 +12,8 @@ from http.client import HTTPConnection, HTTPException
 from urllib.parse import urlencode
 
 import pytest
+
+from tests.benchmarks.servers import start_nginx_with
 
 SERVER = """
 from gevent import monkey; monkey.patch_all()
@@ -38,12 +40,13 @@ PLAN = """<!-- 5 min /redelivery?step=crash receipts-after-a-crash -->
 """
 
 
-class Server:
-    def __init__(self, database):
-        self.process = subprocess.Popen([sys.executable, "-c", SERVER, database], stdout=subprocess.PIPE, text=True)
-        self.port = int(re.search(r"127\.0\.0\.1:(\d+)", self.process.stdout.readline())[1])
+class Client:
+    def __init__(self, port):
+        self.port = port
+        self.cookie = ""
 
     def request(self, method, path, cookie="", **form):
+        cookie = cookie or self.cookie
         headers = {"Content-Type": "application/x-www-form-urlencoded", "Accept": "application/json", "Cookie": cookie}
         with closing(HTTPConnection("127.0.0.1", self.port, timeout=60)) as connection:
             connection.request(method, path, urlencode(form), headers)
@@ -68,6 +71,18 @@ class Server:
             request = f"GET /class/{room}/stream HTTP/1.1\r\nHost: 127.0.0.1\r\nCookie: {cookie}\r\n\r\n"
             connection.sendall(request.encode())
             return connection.makefile("rb")
+
+
+class Server(Client):
+    """A server in class mode, and the instructor who has opened the link that it printed."""
+
+    def __init__(self, database):
+        self.process = subprocess.Popen([sys.executable, "-c", SERVER, database], stdout=subprocess.PIPE, text=True)
+        link = re.search(r"127\.0\.0\.1:(\d+)/teach/link#(\w+)", self.process.stdout.readline())
+        super().__init__(int(link[1]))
+        self.token = link[2]
+        _, _, headers = self.request("POST", "/teach/sign-in-with-link", token=self.token)
+        self.cookie = headers["Set-Cookie"].partition(";")[0]
 
     def close(self):
         self.process.kill()
@@ -115,6 +130,24 @@ def test_confirmed_votes_and_moves_survive_kill_9(start_server):
     page = start_server().request("GET", f"/teach/{room}/speaker")[1]
     assert 'data-phase="closed"' in page
     assert len(confirmed) <= int(re.search(r"(\d+) voted", page)[1]) <= len(confirmed) + len(threads)
+
+
+@pytest.mark.usefixtures("require_nginx")
+def test_a_stranger_behind_a_plain_proxy_cannot_list_start_or_control_a_class(start_server):
+    server = start_server()
+    room = server.open_room()
+    config = "events {} http { access_log off; server { listen 8080; location / { proxy_pass http://APP; } } }"
+    with start_nginx_with(config.replace("APP", f"127.0.0.1:{server.port}")) as proxy:
+        stranger = Client(proxy.port)
+        status, _, headers = stranger.request("POST", "/teach/sign-in-with-link", token=server.token)
+
+        assert (status, headers["Set-Cookie"]) == (403, None)
+        assert room not in stranger.request("GET", "/teach")[1]
+        assert stranger.request("POST", "/teach", plan=PLAN)[0] == 403
+        assert stranger.request("GET", f"/teach/{room}/speaker")[0] == 403
+        assert stranger.move(room, 1) == 403
+        # The proxy's requests look local, so only the cookie tells the instructor from the stranger.
+        assert room in stranger.request("GET", "/teach", server.cookie)[1]
 
 
 def test_two_processes_share_a_class(start_server, database_url):

@@ -74,6 +74,24 @@ def sign_in() -> Response:
     return redirect(link(target) if PLAN_PAGE.fullmatch(target) else url_for(".index"), 303)
 
 
+@bp.get("/teach/link")
+def open_link() -> str:
+    """Show the page that submits the token in the link from --class."""
+    return render_template("classroom/link.html")
+
+
+@bp.post("/teach/sign-in-with-link")
+def sign_in_with_link() -> Response:
+    """Sign in with the link's `token`. A browser that is already signed in may send a used one."""
+    validate_form("token")
+    # The token is tried first, so that opening a new link always uses it up.
+    if not (auth.sign_in_with_link(request.form.get("token", "")) or auth.may_teach()):
+        message = "This link has been used or replaced, or it was opened on another computer"
+        problem = params.FieldError("token", "", message, "the token in an unused sign-in link")
+        raise BadRequestError([problem], "Sign in to teach", "classroom/sign_in.html", {}, 403)
+    return redirect(url_for(".index"), 303)
+
+
 @bp.post("/teach/sign-out")
 def sign_out() -> Response:
     validate_form()

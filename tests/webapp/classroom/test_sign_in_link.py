@@ -1,0 +1,152 @@
+"""Signing in with the one-time link that `queue-lab --class` prints."""
+
+import time
+from unittest.mock import Mock
+
+import pytest
+
+from webapp import create_app
+from webapp.classroom import auth
+
+KEY = "a key that is long enough"
+NOT_LOCAL = [
+    {"environ_base": {"REMOTE_ADDR": "198.51.100.7"}},
+    {"base_url": "http://rebound.example"},
+    {"headers": {"X-Forwarded-For": "198.51.100.7"}},
+    {"headers": {"Forwarded": "for=198.51.100.7"}},
+]
+
+
+@pytest.fixture(scope="module")
+def laptop(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("laptop")
+    (folder / "plan.md").write_text("# Mine\n<!-- /redelivery -->\nNote: Secret notes", encoding="utf-8")
+    return create_app({"TESTING": True, "DATABASE": folder, "CLASS": True, "PLAN": folder / "plan.md"})
+
+
+@pytest.fixture
+def token(laptop):
+    return issue_token(laptop)
+
+
+@pytest.fixture
+def instructor(laptop, token):
+    client = laptop.test_client()
+    assert open_link(client, token).location == "/teach"
+    return client
+
+
+def issue_token(app):
+    return auth.issue_sign_in_link(app).partition("#")[2]
+
+
+def open_link(client, token, **options):
+    return client.post("/teach/sign-in-with-link", data={"token": token}, **options)
+
+
+def start_class(client, **options):
+    return client.post("/teach", data={"plan": "## A slide"}, **options)
+
+
+def read_proof(client):
+    return client.get_cookie(auth.LAPTOP_COOKIE, path="/teach").value
+
+
+def client_with_proof(app, proof):
+    client = app.test_client()
+    for domain in ("localhost", "rebound.example"):
+        client.set_cookie(auth.LAPTOP_COOKIE, proof, domain=domain)
+    return client
+
+
+def test_a_local_browser_without_the_link_can_only_present(laptop):
+    client = laptop.test_client()
+    teach = client.get("/teach").text
+
+    assert "To get a new one" in teach
+    assert "Mine" not in teach
+    assert start_class(client).status_code == 403
+    assert client.get("/teach/plans/your-plan/plan.md").status_code == 404
+    assert client.get("/teach/plans/redelivery/present").status_code == 200
+
+
+def test_a_used_link_signs_nobody_in_but_is_no_error_for_the_instructor(laptop, instructor, token):
+    for guess in (token, "", "é"):
+        assert open_link(laptop.test_client(), guess).status_code == 403
+
+    again = open_link(instructor, token)
+    assert again.location == "/teach"
+    assert "Set-Cookie" not in again.headers
+
+
+def test_an_instructor_who_is_signed_in_uses_up_a_new_link(laptop, instructor):
+    token = issue_token(laptop)
+    open_link(instructor, token)
+
+    assert open_link(laptop.test_client(), token).status_code == 403
+
+
+def test_a_new_link_gives_another_browser_the_running_classes(laptop, instructor):
+    speaker_url = instructor.post("/teach", data={"name": "your-plan"}).location
+    other = laptop.test_client()
+    open_link(other, issue_token(laptop))
+
+    assert speaker_url in other.get("/teach").text
+    assert other.get(speaker_url).status_code == 200
+
+
+@pytest.mark.parametrize("origin", NOT_LOCAL)
+def test_the_link_and_its_cookie_only_work_on_the_laptop(laptop, token, origin):
+    client = laptop.test_client()
+
+    assert open_link(client, token, **origin).status_code == 403
+    assert open_link(client, token).status_code == 303
+    assert start_class(client_with_proof(laptop, read_proof(client)), **origin).status_code == 403
+
+
+@pytest.mark.parametrize("key", ["", KEY])
+def test_the_token_and_the_instructor_key_are_not_interchangeable(laptop, token, key, monkeypatch):
+    monkeypatch.setitem(laptop.config, "INSTRUCTOR_KEY", key)
+    client = laptop.test_client()
+
+    assert open_link(client, key).status_code == 403
+    for guess in (token, ""):
+        assert client.post("/teach/sign-in", data={"key": guess}).status_code == 403
+
+
+def test_a_sign_in_survives_a_restart_on_the_same_database_only(laptop, instructor, tmp_path):
+    restarted = create_app({"DATABASE": laptop.config["DATABASE"], "CLASS": True})
+    other = create_app({"DATABASE": tmp_path, "CLASS": True})
+
+    assert start_class(client_with_proof(restarted, read_proof(instructor))).status_code == 303
+    assert start_class(client_with_proof(other, read_proof(instructor))).status_code == 403
+
+
+def test_a_forged_cookie_is_refused(laptop, instructor, token):
+    for proof in (f"9{read_proof(instructor)}", "9999999999", ".", "é.é", token):
+        assert start_class(client_with_proof(laptop, proof)).status_code == 403
+
+
+@pytest.mark.parametrize(("setting", "value"), [("INSTRUCTOR_KEY", KEY), ("CLASS", False)])
+def test_a_new_key_or_leaving_class_mode_revokes_a_sign_in(laptop, instructor, setting, value, monkeypatch):
+    speaker_url = start_class(instructor).location
+    monkeypatch.setitem(laptop.config, setting, value)
+
+    assert instructor.get(speaker_url).status_code == 403
+
+
+def test_signing_out_gives_up_the_class(instructor):
+    speaker_url = start_class(instructor).location
+    instructor.post("/teach/sign-out")
+
+    assert instructor.get(speaker_url).status_code == 403
+
+
+@pytest.mark.parametrize(("hours", "start_status", "speaker_status"), [(11, 303, 200), (13, 403, 200), (17, 403, 403)])
+def test_a_sign_in_expires_but_can_finish_its_class(instructor, hours, start_status, speaker_status, monkeypatch):
+    speaker_url = start_class(instructor).location
+    later = time.time() + hours * 3600
+    monkeypatch.setattr(auth, "time", Mock(time=lambda: later, monotonic=time.monotonic))
+
+    assert start_class(instructor).status_code == start_status
+    assert instructor.get(speaker_url).status_code == speaker_status
