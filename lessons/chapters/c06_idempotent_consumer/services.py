@@ -1,6 +1,6 @@
 """The outside services in the chapter on idempotent consumers."""
 
-from lessons.reference.idempotent_consumer import OrderPaid
+from lessons.reference.job_queue import Job
 from lessons.simulation.recorder import Recorder
 
 
@@ -11,9 +11,9 @@ class RepeatingQueue:
         self.recorder = recorder
         self.deliveries = 0
 
-    def deliver(self, message: OrderPaid) -> OrderPaid:
+    def deliver(self, message: Job) -> Job:
         self.deliveries += 1
         again = f" again (delivery {self.deliveries})" if self.deliveries > 1 else ""
-        description = f"delivers {message.message_id} to both consumers{again}"
-        self.recorder.note("delivery", description, (message.message_id, message.amount_kobo))
+        description = f"delivers {message.id} to both consumers{again}"
+        self.recorder.note("delivery", description, (message.id, message.payload["total_kobo"]))
         return message

@@ -3,7 +3,7 @@
 from lessons.reference.fan_out import publish
 from lessons.simulation.program_helpers import print, run, run_processes, sleep, start
 
-ORDER = {"order_id": 1001, "customer_id": 7, "amount_kobo": 2_042_500}
+ORDER = {"order_id": 1001, "customer_id": 7, "total_kobo": 2_042_500}
 CHANGES = [
     {"order_id": 1001, "status": "paid", "version": 1},
     {"order_id": 1001, "status": "shipped", "version": 2},

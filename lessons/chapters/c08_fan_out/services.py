@@ -42,8 +42,8 @@ class OrderService(Service):
         self.handled = 0
 
     def handle(self, order: Mapping[str, Any]) -> None:
-        """Do this service's part of an order, which has an "order_id" and an "amount_kobo"."""
-        points = points_for(order["amount_kobo"])
+        """Do this service's part of an order, which has an "order_id" and a "total_kobo"."""
+        points = points_for(order["total_kobo"])
         self.check_up(self.role.action.format(points=points))
         self.recorder.side_effect(self.role.effect, self.name, order["order_id"], self.role.done.format(points=points))
         self.handled += 1

@@ -4,7 +4,7 @@ import json
 from typing import Any
 
 from lessons.reference.database import transaction
-from lessons.reference.idempotent_consumer import OrderPaid, add_points, mark_processed
+from lessons.reference.idempotent_consumer import add_points, mark_processed
 from lessons.reference.outbox import relay_outbox
 from lessons.simulation.program_helpers import now, run, run_until_idle
 
@@ -19,13 +19,13 @@ ORDER: dict[str, Any] = {
 def checkout_inline(db, queue, order):
     with transaction(db):
         save_order(db, order)
-    add_points(db, OrderPaid(f"order-{order['order_id']}", **payment(order)))
+    add_points(db, order)
 
 
 def checkout_then_enqueue(db, queue, order):
     with transaction(db):
         save_order(db, order)
-    queue.enqueue("credit-points", payment(order))
+    queue.enqueue("credit-points", order, f"points-{order['order_id']}")
 
 
 def checkout_with_outbox(db, queue, order):
@@ -33,16 +33,12 @@ def checkout_with_outbox(db, queue, order):
         save_order(db, order)
         db.execute(
             "INSERT INTO outbox (type, payload) VALUES (?, ?)",
-            ("credit-points", json.dumps(payment(order))),
+            ("credit-points", json.dumps(order)),
         )
 
 
 def save_order(db, order):
     db.execute("INSERT INTO orders VALUES (:order_id, :email, :total_kobo)", order)
-
-
-def payment(order):
-    return {"customer_id": order["customer_id"], "amount_kobo": order["total_kobo"]}
 
 
 def relay(db, queue):
@@ -70,13 +66,13 @@ def work_once_then_ack(db, queue):
     if job := queue.claim():
         with transaction(db):
             if mark_processed(db, job.id):
-                add_points(db, OrderPaid(job.id, **job.payload))
+                add_points(db, job.payload)
         queue.ack(job.token)
 
 
 def credit(db, job):
     with transaction(db):
-        add_points(db, OrderPaid(job.id, **job.payload))
+        add_points(db, job.payload)
 
 
 def place_one_order(db, queue, design):

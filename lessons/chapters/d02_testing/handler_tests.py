@@ -4,17 +4,19 @@
 
 import sqlite3
 
-from lessons.reference.idempotent_consumer import SCHEMA, OrderPaid, idempotent_credit
+from lessons.reference.idempotent_consumer import SCHEMA, idempotent_credit
+from lessons.reference.job_queue import Job
 
 
 def test_three_deliveries_credit_the_points_once():
     db = sqlite3.connect(":memory:", isolation_level=None)
     db.executescript(SCHEMA)
     db.execute("INSERT INTO loyalty VALUES (7, 0)")
-    message = OrderPaid("order-1001-paid", customer_id=7, amount_kobo=2_042_500)
+    order = {"customer_id": 7, "total_kobo": 2_042_500}
+    job = Job("order-1001-paid", "credit-points", order, run_at_ms=0)
 
     for _ in range(3):
-        idempotent_credit(db, message)
+        idempotent_credit(db, job)
 
     assert db.execute("SELECT points FROM loyalty").fetchone() == (204,)
     db.close()

@@ -2,14 +2,19 @@ import pytest
 
 from lessons.reference.idempotent_consumer import (
     SCHEMA,
-    OrderPaid,
     UnknownCustomer,
     idempotent_credit,
     naive_credit,
     points_for,
 )
+from lessons.reference.job_queue import Job
 
-MESSAGE = OrderPaid("order-1001-paid", customer_id=7, amount_kobo=2_042_500)
+
+def payment(id, customer_id):
+    return Job(id, "credit-points", {"customer_id": customer_id, "total_kobo": 2_042_500}, run_at_ms=0)
+
+
+MESSAGE = payment("order-1001-paid", customer_id=7)
 
 
 @pytest.fixture(autouse=True)
@@ -38,12 +43,12 @@ def test_idempotent_consumer_skips_a_duplicate(db):
 
 def test_identical_order_with_a_new_id_is_credited(db):
     idempotent_credit(db, MESSAGE)
-    idempotent_credit(db, OrderPaid("order-1002-paid", 7, MESSAGE.amount_kobo))
+    idempotent_credit(db, payment("order-1002-paid", customer_id=7))
     assert balances(db)[7] == 408
 
 
 def test_failed_credit_is_not_recorded_as_processed(db):
-    message = OrderPaid("order-1003-paid", customer_id=9, amount_kobo=10_000)
+    message = payment("order-1003-paid", customer_id=9)
     with pytest.raises(UnknownCustomer):
         idempotent_credit(db, message)
     db.execute("INSERT INTO loyalty VALUES (9, 0)")

@@ -113,14 +113,13 @@ def test_outbox_fan_out_worker_and_consumer_credit_once_despite_a_crash(db, rela
     subscribers = [fan_out.Subscriber(name, name, make_queue()) for name in ("email", "loyalty")]
 
     def publish(type, payload, id):
-        fan_out.publish(id, payload, subscribers)
+        fan_out.publish(id, {**payload, "customer_id": 7, "total_kobo": 2_042_500}, subscribers)
 
     def send_email(job):
         raise PermanentJobError("invalid address")
 
     def credit(job):
-        message = idempotent_consumer.OrderPaid(job.id, 7, 2_042_500)
-        idempotent_consumer.idempotent_credit(db, message)
+        idempotent_consumer.idempotent_credit(db, job)
 
     def drain_all():
         for subscriber in subscribers:

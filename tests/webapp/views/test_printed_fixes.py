@@ -188,8 +188,7 @@ def test_acking_after_the_work_loses_neither_receipt(printed, queue, clock):
 def deliver_each_payment_twice(queue, consume):
     for order in (ADA, BOLA, ADA, BOLA):
         message_id = f"order-{order['order_id']}-paid"
-        payment = {"message_id": message_id, "customer_id": order["customer_id"], "amount_kobo": order["total_kobo"]}
-        queue.enqueue("credit-points", payment, message_id)
+        queue.enqueue("credit-points", order, message_id)
         consume()
         assert queue.pending == 0
 
