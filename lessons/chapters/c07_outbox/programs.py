@@ -51,6 +51,8 @@ def place_order(db, queue, order):
 
 def pay(db, card, order):
     save_as_unpaid(db, order)
+    if is_paid(db, order):
+        return
     key = f"order-{order['order_id']}"
     card.charge(order, idempotency_key=key)
     with transaction(db):
@@ -68,6 +70,11 @@ def save_as_unpaid(db, order):
         " VALUES (:order_id, :email, :total_kobo) ON CONFLICT DO NOTHING",
         order,
     )
+
+
+def is_paid(db, order):
+    query = "SELECT 1 FROM orders WHERE id = :order_id AND paid"
+    return db.execute(query, order).fetchone() is not None
 
 
 def mark_paid(db, order):

@@ -104,8 +104,10 @@ def payment_caption(moment: Moment) -> str | None:
             return "Checkout finds that the order is already saved."
         case facts.RowsWritten(table="orders", rows=((_, id, _),)):
             return f"Checkout marks order {id} as paid, pending the commit."
-        case facts.RowsWritten(table="orders"):
-            return "Checkout finds that the order is already paid, so it adds no message."
+        case facts.RowsRead(table="orders"):
+            if any(order["paid"] for order in rows(moment, "orders").values()):
+                return "Checkout finds that the order is already paid, so it doesn't charge the card."
+            return "Checkout finds that the order isn't marked as paid."
         case facts.Committed(wrote=True):
             return "Checkout commits. The paid order and its message are saved atomically."
     return caption(moment)

@@ -8,6 +8,8 @@ import importlib
 import sqlite3
 from contextlib import closing
 from functools import partial
+from types import SimpleNamespace
+from unittest.mock import patch
 
 import pytest
 
@@ -19,6 +21,7 @@ from lessons.chapters.c98_recap.designs import DESIGNS
 from lessons.reference import idempotent_consumer, outbox
 from lessons.reference.backoff import exponential_backoff
 from lessons.reference.clock import ManualClock
+from lessons.reference.database import transaction
 from lessons.reference.fan_out import Subscriber
 from lessons.reference.job_queue import JobQueue, QueueOptions
 from lessons.reference.worker import Worker
@@ -270,6 +273,53 @@ def test_every_subscriber_gets_one_copy_of_each_order(printed, clock):
 
     assert queued(email.queue) == [("send-receipt", 1001), ("send-receipt", 1002)]
     assert queued(loyalty.queue) == [("credit-points", 1001), ("credit-points", 1002)]
+
+
+def test_a_shop_made_of_the_printed_fixes_charges_and_credits_each_order_once(printed, db, clock):
+    credit_atomically = printed("/idempotent-consumer", "credit_atomically")
+    mark_processed = printed("/idempotent-consumer", "mark_processed")
+    pay = printed("/outbox", "pay")
+    relay = printed("/outbox", "relay")
+    publish = printed("/fan-out", "publish")
+    db.executescript("ALTER TABLE orders ADD paid DEFAULT FALSE; CREATE TABLE picks (order_id);")
+    card = Card()
+    warehouse = Subscriber("warehouse", "pick-items", JobQueue(clock, OPTIONS))
+    loyalty = Subscriber("loyalty", "credit-points", JobQueue(clock, OPTIONS))
+    both_queues = SimpleNamespace(enqueue=lambda type, payload, id: publish(id, payload, [warehouse, loyalty]))
+
+    def handle_two_jobs_each():
+        """The warehouse goes first, and records its IDs in the same table as loyalty."""
+        assert (warehouse.queue.pending, loyalty.queue.pending) == (2, 2)
+        while job := warehouse.queue.claim():
+            with transaction(db):
+                if mark_processed(db, job.id):
+                    db.execute("INSERT INTO picks VALUES (:order_id)", job.payload)
+            warehouse.queue.ack(job.token)
+        for _ in range(2):
+            credit_atomically(db, loyalty.queue)
+        assert loyalty.queue.pending == 0
+
+    # Ada clicks Pay again after the provider has forgotten her key.
+    pay(db, card, ADA)
+    pay(db, card, BOLA)
+    card.keys.clear()
+    pay(db, card, ADA)
+    relay(db, both_queues)
+
+    # The loyalty consumer crashes before it acks Ada's job, which is redelivered.
+    with patch.object(loyalty.queue, "ack", side_effect=SystemExit), pytest.raises(SystemExit):
+        credit_atomically(db, loyalty.queue)
+    clock.advance(LEASE_MS)
+    handle_two_jobs_each()
+
+    # The relay publishes both events again after the acks, when the queues have forgotten their IDs.
+    db.execute("UPDATE outbox SET sent_at_ms = NULL")
+    relay(db, both_queues)
+    handle_two_jobs_each()
+
+    assert card.charges == BOTH_CHARGES
+    assert balances(db) == {7: 204, 8: 10 + 75}
+    assert db.execute("SELECT order_id FROM picks").fetchall() == [(1001,), (1002,)]
 
 
 def test_a_version_is_only_compared_with_those_of_the_same_order(printed, queue):
