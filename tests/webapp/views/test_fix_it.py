@@ -48,9 +48,9 @@ def test_a_returning_learner_gets_no_check_mark_above_the_broken_starting_code(c
     assert text(scene, "solved-earlier").startswith("You've solved this puzzle before.")
 
 
-def test_the_scene_after_the_consumer_puzzle_prints_the_reference_that_it_arrives_at(client):
-    scene = load(client, CONSUMER).find_next_sibling(class_="scene")
-    credit, consumer = (listing.text for listing in scene.select(".quote .source"))
+def test_the_scenes_after_the_consumer_puzzle_print_the_reference_that_it_arrives_at(client):
+    scenes = load(client, CONSUMER).find_next_siblings(class_="scene", limit=2)
+    credit, consumer = (scene.select_one(".quote .source").text for scene in scenes)
 
     assert "with transaction(db):" in credit
     assert consumer.index("idempotent_credit(") < consumer.index("queue.ack(")
