@@ -45,7 +45,7 @@ DESIGNS = {
     "inline": Design("Inline", "Checkout commits, then credits the points itself.", programs.checkout_inline, None),
     "enqueue-after-commit": Design(
         "Enqueue after commit",
-        "The queue deletes a job as it hands it out.",
+        "Checkout commits, then enqueues. No lease.",
         programs.checkout_then_enqueue,
         programs.work_without_ack,
     ),
