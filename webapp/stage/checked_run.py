@@ -38,7 +38,7 @@ class CheckedRun:
         except LookupError:
             step = self.run.last
         if "move" in fields:
-            step = step_after(self.run.recording.stops, step, int(fields["move"]))
+            step = step_after(self.run.stops, step, int(fields["move"]))
         view = BuildView(
             run=self.run,
             step=step,

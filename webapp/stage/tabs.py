@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from markupsafe import Markup
 
+from lessons.authoring.scenario import step_after
 from lessons.catalog import excerpts
 from lessons.catalog.excerpts import Excerpt
 from lessons.simulation import facts, narration
@@ -41,6 +42,8 @@ class LogRow(NamedTuple):
     step: Step
     caption: str
     tone: str
+    omitted: int = 0
+    """How many steps the log leaves out just before this one."""
 
 
 class Listing(NamedTuple):
@@ -69,19 +72,30 @@ def log_row(view: ViewState, number: int) -> LogRow:
     return LogRow(step, view.run.caption(number), tone)
 
 
-def log_rows(view: ViewState, limit: int = MAX_LOG_ROWS) -> list[LogRow]:
+def _row_after_previous_stop(view: ViewState, number: int) -> LogRow:
+    previous = step_after(view.stops, number, -1)
+    return log_row(view, number)._replace(omitted=len(range(previous + 1, number)))
+
+
+def log_rows(view: ViewState) -> list[LogRow]:
+    """Return the rows of the Log tab. Every step so far has a row, or is counted as omitted by the next row."""
+    first, *others = recent_log_rows(view, MAX_LOG_ROWS)
+    return [first._replace(omitted=first.step.number - 1), *others]
+
+
+def recent_log_rows(view: ViewState, limit: int) -> list[LogRow]:
     """Return the most recent rows of the log, ending with the current step."""
     numbers = [*view.stops[: bisect_left(view.stops, view.step)], view.step]
     while view.playing and view.is_skipped(numbers[-1]):  # The stream's next event adds these rows.
         numbers.pop()
-    return [log_row(view, number) for number in numbers[-limit:]]
+    return [_row_after_previous_stop(view, number) for number in numbers[-limit:]]
 
 
 def new_log_rows(view: ViewState) -> list[LogRow]:
     """Return the rows that Play adds on reaching the current step: the steps that it skipped, and the step itself."""
     earlier = view.stops[: bisect_left(view.stops, view.step)]
     skipped = list(takewhile(view.is_skipped, reversed(earlier)))
-    return [log_row(view, number) for number in (*reversed(skipped), view.step)]
+    return [_row_after_previous_stop(view, number) for number in (*reversed(skipped), view.step)]
 
 
 def cause_rows(view: ViewState) -> list[LogRow]:
