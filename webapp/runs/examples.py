@@ -8,12 +8,13 @@ from lessons.simulation.recording import LESSONS
 from webapp.stage.view_state import VIEW_FIELDS
 
 URL = re.compile(r"(/[\w/-]+)\?([^\s)#]+)")
+NOT_SETTINGS = {*VIEW_FIELDS, "from"}  # A scene's link can also name the step to play from.
 
 
 def linked_settings(path: str) -> list[dict[str, str]]:
     """Return the settings in each link to a path, such as "/retries/crowd", from the lesson's text and plans."""
     return [
-        {name: text for name, text in parse_qsl(query) if name not in VIEW_FIELDS}
+        {name: text for name, text in parse_qsl(query) if name not in NOT_SETTINGS}
         for linked_path, query in _find_links()
         if linked_path == path
     ]
