@@ -131,7 +131,7 @@ def available_moves(plan: Plan, state: State, votes: RoundSummary, now: int, is_
         moves["reopen"] = _reopen(state)
     upcoming = moves["next"].state
     if upcoming.item > state.item and plan.items[upcoming.item].is_optional:
-        moves["skip_item"] = Move("Skip the optional item", _next_item(plan, upcoming, now).state)
+        moves["skip_item"] = _skip_item(plan, upcoming, now)
     if state.phase == "showing" and state.step and state.find_item(plan).has_code:
         for panel in PANELS:
             if state.panel == panel:
@@ -312,6 +312,18 @@ def _next_item(plan: Plan, state: State, now: int) -> Move:
     item = plan.items[index]
     title = f"{item.title} (optional)" if item.is_optional else item.title
     return Move(f"Continue to: {title}", go_to_item(plan, state, index, now))
+
+
+def _skip_item(plan: Plan, upcoming: State, now: int) -> Move:
+    """Skip an optional item. The optional slides and runs right after a work period discuss it, so they go with it."""
+    last_skipped = upcoming.item
+    if plan.items[upcoming.item].is_activity:
+        for item in plan.items[upcoming.item + 1 :]:
+            if item.is_activity or not item.is_optional:
+                break
+            last_skipped += 1
+    state = go_to_item(plan, upcoming, last_skipped, now)
+    return Move("Skip the optional item", _next_item(plan, state, now).state)
 
 
 def _with_poll(state: State, phase: Phase, *, rounds: int | None = None, settled: bool = False) -> State:
