@@ -94,13 +94,18 @@ def find_definition(file: str, name: str) -> Excerpt:
     return Excerpt(file, name, span.start, tuple(read_source(file).splitlines()[span.start - 1 : span.stop - 1]))
 
 
+def find_signature(file: str, name: str) -> Excerpt:
+    """Return a function without its docstring and body. Raises LookupError if the file has no such function."""
+    whole = find_definition(file, name)
+    end = _find_function(file, name).body[0].lineno
+    return Excerpt(file, name, whole.first_line, whole.lines[: end - whole.first_line])
+
+
 @cache
 def find_body(file: str, name: str) -> Excerpt:
     """Return a function without its signature and docstring. Raises LookupError if the file has no such function."""
     whole = find_definition(file, name)
-    node = _find_definitions(file)[name]
-    if not isinstance(node, ast.FunctionDef):
-        raise LookupError(f"{name} in {file} is not a function")
+    node = _find_function(file, name)
     statements = node.body
     if ast.get_docstring(node):
         statements = statements[1:]
@@ -138,6 +143,13 @@ def find_with_dependencies(file: str, line: int) -> tuple[Excerpt, ...]:
 @cache
 def _find_definitions(file: str) -> dict[str, ast.stmt]:
     return dict(_walk_definitions(ast.parse(read_source(file)).body))
+
+
+def _find_function(file: str, name: str) -> ast.FunctionDef:
+    node = _find_definitions(file)[name]
+    if not isinstance(node, ast.FunctionDef):
+        raise LookupError(f"{name} in {file} is not a function")
+    return node
 
 
 def _walk_definitions(body: list[ast.stmt], prefix: str = "") -> Iterator[tuple[str, ast.stmt]]:
