@@ -45,3 +45,14 @@ def test_forced_colors_keep_the_current_tab_and_log_row_marked(open_page):
     for marked, other in (("#tab-log", "#tab-code"), ("#log li:last-child", "#log li:first-child")):
         expect(page.locator(marked)).to_have_css("outline-style", "solid")
         expect(page.locator(other)).to_have_css("outline-style", "none")
+
+
+def test_the_dark_theme_prints_in_the_light_colors(open_page):
+    page = open_page("/recap")
+    read_colors = "[getComputedStyle(document.body).color, getComputedStyle(document.body).colorScheme]"
+    light = page.evaluate(read_colors)
+    page.locator("#theme").click()
+    assert page.evaluate(read_colors) != light
+
+    page.emulate_media(media="print")
+    assert page.evaluate(read_colors) == light
