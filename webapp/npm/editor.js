@@ -119,6 +119,13 @@ const replaceSelectionOnInput = EditorView.domEventHandlers({
   },
 });
 
+// Code that is copied from a web page or a chat can contain characters that Python rejects and nobody can see.
+const UNUSUAL_SPACES = /\p{Space_Separator}/gu;
+const INVISIBLE_CHARACTERS = /\p{Format}/gu; // Such as the zero-width space and the byte order mark.
+const cleanPastedText = EditorView.clipboardInputFilter.of((text) =>
+  text.replace(UNUSUAL_SPACES, " ").replace(INVISIBLE_CHARACTERS, ""),
+);
+
 // Tab only indents after the user clicks, selects or types, so tabbing through the page never edits the code.
 // Escape makes Tab move the focus again.
 const tabHandling = [
@@ -166,6 +173,7 @@ export function upgrade(textarea, { onRun, onChange }) {
     syntaxHighlighting(highlightStyle),
     theme,
     replaceSelectionOnInput,
+    cleanPastedText,
     tabHandling, // Must come before the default keymap, which also binds Escape.
     keymap.of([{ key: "Mod-Enter", run: runCode }, ...defaultKeymap, ...historyKeymap]),
     EditorView.contentAttributes.of({
