@@ -9,6 +9,7 @@ from lessons.build_it.report import check
 from lessons.build_it.reviews import REVIEWS
 from lessons.build_it.rounds import ROUNDS
 from lessons.catalog.excerpts import read_source
+from tests.lessons.build_it.memory_cases import CASES
 from webapp.http import assets
 from webapp.stage.checked_run import CheckedRun
 
@@ -311,6 +312,24 @@ def test_sanitizer_removes_anything_that_leaves_the_stage(open_page):
     cleaned = sanitize(page, [f'<section id="stage">{attack}</section>' for attack in attacks])
 
     assert [html for html in cleaned if "evil" in html] == []
+
+
+def test_loaded_files_are_reused_in_pyodide_just_as_in_cpython(open_page):
+    page = open_page("/build")
+    cases = (ROOT / "tests/lessons/build_it/memory_cases.py").read_text()
+    # The page shows an error that a file's top level raises, so this file reports its result as one.
+    source = f"""
+import builtins
+cases = dict(__builtins__=builtins)
+exec({cases!r}, cases)
+results = list(map(cases["check_case"], cases["CASES"]))
+raise SystemExit(str(len(results)) + " cases passed")
+"""
+    write_code(page, source)
+
+    run_code(page)
+
+    expect(page.locator("#story")).to_have_text(f"SystemExit: {len(CASES)} cases passed")
 
 
 def test_long_search_shows_its_progress_and_can_be_stopped(open_page):
