@@ -13,7 +13,7 @@ from lessons.build_it.rounds import ROUNDS
 from lessons.build_it.trial import scratch_process
 
 PRELUDE = """
-import abc, collections, contextlib, dataclasses, decimal, enum, functools, itertools, json, logging
+import abc, collections, contextlib, dataclasses, decimal, enum, functools, gc, itertools, json, logging
 import operator, os, pathlib, random, re, sqlite3, sys, time, types, typing, uuid
 log = logging.getLogger("memory-cases")
 def f(): pass
@@ -24,16 +24,19 @@ CONSTANT = {
     "nested constants": "LIMITS = {'batch': [10], 'pattern': re.compile('a'), 'kinds': {'a', 'b'}}",
     "numbers and IDs": "RATE = decimal.Decimal('0.1'); SPACE = uuid.UUID(int=2**100)",
     "dates": "from datetime import *\nDAY = timedelta(days=1); START = datetime(2020, 1, 1, tzinfo=timezone(DAY / 24))",
+    "parsed date": "def f(): time.strptime('2020', '%Y')",
     "star import": "from time import *\nmktime",
     "setting from the environment": "CAP = int(os.environ.get('CAP', 250))",
     "logging": "logging.basicConfig(); log.setLevel('INFO'); log.info('loaded')\ndef f(): log.info('called')",
     "log handler": "h = logging.StreamHandler(); h.setFormatter(logging.Formatter()); log.addHandler(h)",
+    "handler added by a call": "def f(): log.addHandler(logging.NullHandler()); return len(log.handlers)",
+    "root logger": "def f(): logging.info('called')",
     "exception": "class Declined(Exception): pass",
     "enum": "class Kind(enum.Enum): A = enum.auto()\nNAMES = {Kind.A: 'a'}\ndef f(): Kind(1).name",
     "string enum": "class Kind(enum.StrEnum): A = 'a'\ndef f(): json.dumps(Kind('a'))",
     "integer enum": "class Kind(enum.IntEnum): A = 1",
     "dataclass": "@dataclasses.dataclass(frozen=True)\nclass C: ids: list[int] | None\ndef f(): repr(C([1]))",
-    "dataclass with slots": "@dataclasses.dataclass(slots=True)\nclass C: n: int = 1\nc = C()",
+    "dataclass with slots": "@dataclasses.dataclass(slots=True)\nclass C: n: int = 1\nc = C()\ndef f(): gc.collect()",
     "dataclass with an enum": (
         "class Kind(enum.Enum): A = 1\n@dataclasses.dataclass\nclass C: kind: typing.Optional[Kind]\n"
         "def f(): dataclasses.asdict(dataclasses.replace(C(None), kind=Kind.A))"
@@ -97,7 +100,7 @@ RESET_BY_LOADING = {
     "logger without a variable": (
         "del log\ndef g(): return logging.getLogger('memory-cases')\ng().n = 0\ndef f(): g().n += 1; return g().n"
     ),
-    "handler added by a call": "def f(): log.addHandler(logging.NullHandler()); return len(log.handlers)",
+    "lost handler": "log.addHandler(logging.NullHandler())\ndef f(): return bool(log.handlers and log.handlers.pop())",
     "formatter": (
         "class C(logging.Formatter): n = 0\nlog.addHandler(logging.StreamHandler()); log.handlers[0].formatter = C()\n"
         "def f(): c = log.handlers[0].formatter; c.n += 1; return c.n"
