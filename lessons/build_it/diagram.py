@@ -96,21 +96,21 @@ def _table_id(table: str) -> str:
 
 def _wide_layout(slots: list[str | None], ids: set[str], wires: list[Wire]) -> Layout:
     areas: dict[str, Area] = {
-        "charge": (8, 0, 300, 78),
-        "receipt": (500, 0, 300, 78),
-        "checkout": (8, 100, 176, 112),
-        "relay": (204, 100, 160, 112),
-        "jobs": (388, 100, 176, 140),
-        "worker": (624, 100, 176, 140),
+        "charge": (8, 0, 300, 74),
+        "receipt": (500, 0, 300, 74),
+        "checkout": (8, 92, 176, 112),
+        "relay": (204, 92, 160, 112),
+        "jobs": (388, 92, 176, 140),
+        "worker": (624, 92, 176, 140),
     }
     for index, table in enumerate(["orders", *slots, "loyalty"]):
         if table is not None:
-            areas[_table_id(table)] = (8 + index * 198, 292, 190, 132)
+            areas[_table_id(table)] = (8 + index * 198, 266, 190, 132)
     areas = {id: area for id, area in areas.items() if id in ids}
     routes = {wire.id: _route_to_table(wire, areas) for wire in _list_wires_to_tables(wires, slots)}
     if "relay" in ids:
-        routes["checkout>jobs"] = [(170, 212), (170, 228), (388, 228)]
-    return Layout(800, 432, areas | {"database": (0, 264, 800, 168)}, routes)
+        routes["checkout>jobs"] = [(170, 204), (170, 220), (388, 220)]
+    return Layout(800, 406, areas | {"database": (0, 238, 800, 168)}, routes)
 
 
 def _list_wires_to_tables(wires: list[Wire], slots: list[str | None]) -> list[Wire]:
@@ -119,12 +119,12 @@ def _list_wires_to_tables(wires: list[Wire], slots: list[str | None]) -> list[Wi
 
 
 def _route_to_table(wire: Wire, areas: dict[str, Area]) -> list[Point]:
-    """Run a wire down, along the gap above the database, and down again."""
+    """Run a wire down, along the gap above the tables, and down again."""
     x, y, width, height = areas[wire.source]
     table_x, table_y, _, _ = areas[wire.target]
     lane = LANES[wire.source]
     end_x = table_x + 100 + 14 * lane
-    gap_y = 246 + 6 * lane
+    gap_y = 243 + 5 * lane
     start_x = min(max(end_x, x + 28), x + width - 28)
     return [(start_x, y + height), (start_x, gap_y), (end_x, gap_y), (end_x, table_y)]
 
@@ -146,7 +146,7 @@ def _tall_layout(slots: list[str | None], ids: set[str], wires: list[Wire]) -> L
             areas[left] = (0, top, 166, height)
         if right is not None and right in ids:
             areas[right] = (194, top, 166, height)
-        gap = 44 if left == "jobs" else 20
+        gap = 36 if left == "jobs" else 16
         top += height + gap
     tops = {id: y for id, (_x, y, _width, _height) in areas.items()}
     routes: dict[str, list[Point]] = {}
@@ -159,7 +159,7 @@ def _tall_layout(slots: list[str | None], ids: set[str], wires: list[Wire]) -> L
     if "relay" in ids:
         end_y = tops["jobs"] + 40
         routes["checkout>jobs"] = [(166, 90), (170, 90), (170, end_y), (166, end_y)]
-    return Layout(360, top - 20, areas, routes)
+    return Layout(360, top - 16, areas, routes)
 
 
 # Processes
