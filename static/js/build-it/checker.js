@@ -3,7 +3,7 @@
 import { announce } from "../lib/announcer.js";
 import { connectStage, stopPlayback } from "../python/playback.js";
 import { Workbench } from "../python/workbench.js";
-import { go } from "../stage/navigation.js";
+import { go, revealRun } from "../stage/navigation.js";
 import {
   byId,
   hideReport,
@@ -79,6 +79,7 @@ export function setUpChecker(page, { onReport, ...options }) {
   byId("watch").addEventListener("click", async () => {
     await showStep(`step=${firstStep}&play=1`);
     openView("run");
+    revealRun();
   });
   page.querySelector("[data-download]")?.addEventListener("click", ({ currentTarget: link }) => {
     URL.revokeObjectURL(link.href);
