@@ -94,6 +94,25 @@ def skip_or_fail(reason: str) -> NoReturn:
     pytest.skip(reason)
 
 
+def too_small(page: Page) -> list[str]:
+    """Return the labels under 11 px and the buttons under 24 px (WCAG 2.5.8) in the diagrams that a page shows."""
+    labels, buttons = page.evaluate(
+        """() => {
+          const height = (element) => element.getBoundingClientRect().height;
+          const fontSize = (text) => parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a;
+          const shown = (selector) => [...document.querySelectorAll(selector)].filter(height);
+          return [
+            shown(".diagram text").map((text) => [text.textContent, fontSize(text)]),
+            shown(".diagram .action rect").map((face) => [face.parentElement.textContent, height(face)]),
+          ];
+        }"""
+    )
+    assert labels, "The page shows no diagram."
+    problems = [f"label {text}: {size:.1f} px" for text, size in labels if size < 11]
+    problems += [f"button {text}: {size:.1f} px" for text, size in buttons if size < 24]
+    return problems
+
+
 def write_code(page: Page, source: str) -> None:
     """Replace the editor's contents. Pasting avoids the automatic indentation that typing would trigger."""
     editor = page.locator(".code-editor .cm-content")

@@ -2,7 +2,7 @@ import re
 from urllib.parse import urlsplit
 
 import pytest
-from browser_helpers import DESKTOP, PHONE, PYTHON_TIMEOUT_MS, ROOT, run_code, write_code
+from browser_helpers import DESKTOP, PHONE, PYTHON_TIMEOUT_MS, ROOT, run_code, too_small, write_code
 from playwright.sync_api import expect
 
 from lessons.build_it.report import check
@@ -57,6 +57,7 @@ def test_learner_watches_a_failure_fixes_it_and_carries_the_code_on(open_page, v
     expect(link).to_have_attribute("href", "/idempotent-consumer")
     line_height = page.locator(".cm-line").last.bounding_box()["height"]
     assert page.locator(".code-editor").bounding_box()["height"] / line_height > 14
+    assert too_small(page) == []
     expect(page.locator(".cm-label + .cm-line")).to_be_in_viewport()
     assert violations(page) == []
 

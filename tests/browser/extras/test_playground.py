@@ -3,6 +3,7 @@
 import re
 
 import pytest
+from browser_helpers import SIDEWAYS_TABLET, SMALL_PHONE, too_small
 from playwright.sync_api import expect
 
 
@@ -61,3 +62,10 @@ def test_visitor_corrects_a_mistake_and_replays_the_run(open_page, violations):
     page.locator("#preset-celery").click()
     expect(page.get_by_test_id("outcome")).to_have_attribute("data-status", "good")
     expect(page.get_by_label("visibility_timeout")).to_have_value("30s")
+
+
+def test_the_diagram_and_charts_are_readable_in_small_windows(open_page):
+    page = open_page("/playground")
+    for window in (SIDEWAYS_TABLET, SMALL_PHONE):
+        page.set_viewport_size(window)
+        assert too_small(page) == [], window
