@@ -139,12 +139,12 @@ const tabHandling = [
   keymap.of([{ key: "Escape", run: (view) => view.setTabFocusMode(true) }, indentWithTab]),
 ];
 
-/** Center the start comment, if there is one. `EditorView.scrollIntoView` would scroll the page too. */
+/** Put the start comment, if any, near the top. `EditorView.scrollIntoView` would scroll the page too. */
 function scrollToStart(view) {
   const offset = view.state.doc.toString().indexOf(START_COMMENT);
   if (offset < 0) return;
   view.requestMeasure({
-    read: () => view.lineBlockAt(offset).top - view.scrollDOM.clientHeight / 2,
+    read: () => view.lineBlockAt(offset).top - view.scrollDOM.clientHeight / 4,
     write: (top) => view.scrollDOM.scrollTo({ top }),
   });
 }
