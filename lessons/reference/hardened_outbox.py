@@ -13,6 +13,7 @@ No transaction is open during a publish, so a slow queue never blocks checkout.
 """
 
 import json
+import logging
 import sqlite3
 from collections.abc import AsyncGenerator, Awaitable, Generator
 from dataclasses import dataclass
@@ -44,6 +45,8 @@ CREATE INDEX parked ON outbox (parked_at_ms) WHERE parked_at_ms IS NOT NULL;
 """
 
 DEFAULT_BACKOFF = exponential_backoff(base_ms=1_000, cap_ms=3_600_000)
+
+logger = logging.getLogger(__name__)
 
 
 @dataclass(frozen=True)
@@ -127,7 +130,8 @@ def _retry_delay_ms(attempt: int, max_attempts: int, backoff: Backoff) -> int | 
         return None
     try:
         return backoff(attempt)
-    except (LookupError, OverflowError):  # a list ran out, or a delay grew too large
+    except LookupError:  # Raising would stop every run of the relay at this row.
+        logger.exception("the backoff has no delay after attempt %d", attempt)
         return None
 
 

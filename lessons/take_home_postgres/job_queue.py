@@ -7,6 +7,7 @@ That connection also needs READ COMMITTED and `prepare_threshold=None` (see READ
 """
 
 import json
+import logging
 import random
 from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager
@@ -38,6 +39,8 @@ CREATE INDEX jobs_ready ON jobs (run_at) WHERE NOT dead;
 COLUMNS = """
     id, type, payload::text AS payload_json, run_at, attempts, token, last_error, dead
 """
+
+logger = logging.getLogger(__name__)
 
 
 @dataclass(frozen=True)
@@ -73,7 +76,7 @@ class RetryPolicy:
 
     `backoff` takes the number of the attempt that failed, and returns a delay in ms. It
     isn't called for the last attempt, so three attempts need two delays. If it runs out
-    of delays sooner, the next failure dead-letters the job.
+    of delays sooner, an error is logged, and the next failure dead-letters the job.
     """
 
     max_attempts: int
@@ -205,9 +208,10 @@ class JobQueue:
             return None
         try:
             return self._after(policy.backoff(attempt))
-        except (LookupError, OverflowError):
-            # A list ran out, or a delay grew too large. Raising would roll back the
-            # claim, and leave this job at the front of the queue for every worker.
+        except (LookupError, OverflowError, TypeError):
+            # The delay is missing, too large or not a number. Raising would roll back
+            # the claim, and leave this job at the front of the queue for every worker.
+            logger.exception("%s has no delay after attempt %d", job.type, attempt)
             return None
 
     def _lock_next_job(self) -> JobRow | None:

@@ -179,7 +179,7 @@ def test_error_that_cannot_be_printed_fails_only_its_own_row(db, unprintable_err
     assert column(db, "last_error") == ["ApiError", None, None]
 
 
-def test_message_is_parked_when_a_list_of_delays_runs_out(db):
+def test_message_is_parked_when_a_list_of_delays_runs_out(db, caplog):
     def backoff(attempt):
         return [10][attempt - 1]
 
@@ -187,6 +187,7 @@ def test_message_is_parked_when_a_list_of_delays_runs_out(db):
 
     assert relay_outbox(db, reject("outbox-1"), now_ms=10, backoff=backoff) == 2
     assert column(db, "parked_at_ms") == [10, None, None]
+    assert "no delay after attempt 2" in caplog.text
 
 
 def test_connection_may_return_rows_as_dictionaries(db):

@@ -122,10 +122,11 @@ def test_job_type_can_have_its_own_attempt_limit_and_backoff(db, clock, reports_
         pytest.param(3, lambda attempt: [10, 20][attempt - 1], id="list with one delay per retry"),
         pytest.param(3, {1: 10, 2: 20}.get, id="None after the last attempt"),
         pytest.param(25, lambda attempt: [10, 20][attempt - 1], id="list that runs out"),
+        pytest.param(25, {1: 10, 2: 20}.get, id="table that runs out"),
         pytest.param(25, lambda attempt: [10, 20, 10**18][attempt - 1], id="delay that overflows"),
     ],
 )
-def test_job_with_two_delays_gets_three_attempts_and_does_not_block_the_next(queue, clock, max_attempts, backoff):
+def test_job_with_two_delays_gets_three_attempts_and_blocks_no_other(queue, clock, caplog, max_attempts, backoff):
     queue.policies = {"send-login-code": job_queue.RetryPolicy(max_attempts, backoff)}
     queue.enqueue("send-login-code", {})
 
@@ -136,6 +137,7 @@ def test_job_with_two_delays_gets_three_attempts_and_does_not_block_the_next(que
 
     assert [(job.attempts, job.last_error) for job in queue.dead] == [(3, "503")]
     assert queue.claim().type == "send-receipt"
+    assert ("no delay after attempt 3" in caplog.text) == (max_attempts > 3)
 
 
 def test_stale_token_cannot_ack_or_fail_a_redelivered_job(queue, clock):
