@@ -3,7 +3,7 @@
 `enqueue` works on any connection and joins its transaction, so a job can be saved
 atomically with your own data. Give each worker its own connection, opened with
 `autocommit=True`: the other methods that change a job raise ValueError without it.
-That connection also needs READ COMMITTED and `prepare_threshold=None` (see README.md).
+That connection also needs READ COMMITTED and `prepare_threshold=None`.
 """
 
 import json

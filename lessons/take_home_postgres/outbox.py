@@ -68,9 +68,9 @@ def relay_batch(
 
     A failure is only counted if the relay and its connection survive it. A message that
     kills the relay, or whose publish outlasts `idle_in_transaction_session_timeout`, is
-    never parked, and blocks the rows behind it. Give `publish` a shorter timeout than
-    that one, and alert on the oldest unsent row. README.md has the query. To park the
-    row by hand, run `UPDATE outbox SET parked = true WHERE id = ...`.
+    never parked, and blocks the rows behind it. Give `publish` a timeout shorter than
+    the idle timeout, and alert when the oldest unsent row is long past its `try_at`. To
+    park it by hand, run `UPDATE outbox SET parked = true WHERE id = ...`.
     """
     _require_autocommit(db)
     sent = 0
