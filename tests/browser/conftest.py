@@ -25,7 +25,8 @@ def server() -> Iterator[Server]:
         yield server
 
 
-@pytest.fixture(scope="session")
+# Playwright keeps an event loop running. If it lasted all session, `asyncio.run` would fail in every later test.
+@pytest.fixture(scope="module")
 def browser() -> Iterator[Browser]:
     path = find_chromium()
     if not path:
