@@ -3,7 +3,7 @@
 import io
 import shutil
 
-from browser_helpers import DESKTOP, ROOT, Server, run_code
+from browser_helpers import LARGE_DESKTOP, ROOT, Server, run_code
 from PIL import Image
 from playwright.sync_api import expect, sync_playwright
 
@@ -27,7 +27,7 @@ def main() -> None:
             page.evaluate("document.fonts.ready")
             frames.append(Image.open(io.BytesIO(page.screenshot())).convert("RGB"))
 
-        page = browser.new_page(viewport=DESKTOP, reduced_motion="reduce")
+        page = browser.new_page(viewport=LARGE_DESKTOP, reduced_motion="reduce")
         page.goto(f"{server.url}/build?round=1")
         run_code(page)
         page.screenshot(path=SCREENSHOT)
