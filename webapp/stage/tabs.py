@@ -42,8 +42,8 @@ class LogRow(NamedTuple):
     step: Step
     caption: str
     tone: str
-    omitted: int = 0
-    """How many steps the log leaves out just before this one."""
+    omitted: tuple[Step, ...] = ()
+    """The steps just before this one that the log reports as not shown."""
 
 
 class Listing(NamedTuple):
@@ -74,13 +74,18 @@ def log_row(view: ViewState, number: int) -> LogRow:
 
 def _row_after_previous_stop(view: ViewState, number: int) -> LogRow:
     previous = step_after(view.stops, number, -1)
-    return log_row(view, number)._replace(omitted=len(range(previous + 1, number)))
+    row = log_row(view, number)
+    between = view.run.recording.steps[previous : number - 1]
+    # A row of a long run stands for everything that happened at its time, and an empty poll changes nothing.
+    omitted = [step for step in between if step.at_ms < row.step.at_ms and not isinstance(step.fact, facts.PolledEmpty)]
+    return row._replace(omitted=tuple(omitted))
 
 
 def log_rows(view: ViewState) -> list[LogRow]:
-    """Return the rows of the Log tab. Every step so far has a row, or is counted as omitted by the next row."""
+    """Return the rows of the Log tab. If they don't all fit, the first row reports the earlier steps as omitted."""
     first, *others = recent_log_rows(view, MAX_LOG_ROWS)
-    return [first._replace(omitted=first.step.number - 1), *others]
+    earlier = view.run.recording.steps[: first.step.number - 1]
+    return [first._replace(omitted=tuple(earlier)), *others]
 
 
 def recent_log_rows(view: ViewState, limit: int) -> list[LogRow]:
