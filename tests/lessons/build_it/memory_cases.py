@@ -4,6 +4,7 @@ import decimal
 import json
 import logging
 import os
+import string
 from contextlib import chdir, contextmanager
 from tempfile import TemporaryDirectory
 
@@ -37,6 +38,8 @@ CONSTANT = {
     "integer enum": "class Kind(enum.IntEnum): A = 1",
     "dataclass": "@dataclasses.dataclass(frozen=True)\nclass C: ids: list[int] | None\ndef f(): repr(C([1]))",
     "dataclass with slots": "@dataclasses.dataclass(slots=True)\nclass C: n: int = 1\nc = C()\ndef f(): gc.collect()",
+    # From Python 3.14, a field such as `next: C | None` keeps a syntax tree.
+    "syntax tree": "import ast\nannotation = ast.parse('C | None')",
     "dataclass with an enum": (
         "class Kind(enum.Enum): A = 1\n@dataclasses.dataclass\nclass C: kind: typing.Optional[Kind]\n"
         "def f(): dataclasses.asdict(dataclasses.replace(C(None), kind=Kind.A))"
@@ -55,7 +58,7 @@ CONSTANT = {
     "ready-made functions": "key = 'order-{}'.format; get = operator.itemgetter('id'); g = functools.partial(f)",
 }
 
-# In the next three groups, a second call of `f` in the same process returns something else than the first.
+# In the next three groups, a second call of `f` in the same process returns a different value from the first.
 RESTORABLE = {
     "global": "n = 0\ndef f(): global n; n += 1; return n",
     "equal value": "n = 1\ndef f(): global n; old = n; n = True; return repr(old)",
@@ -69,6 +72,14 @@ RESTORABLE = {
     "behind a method": "f = [1, 2].pop",
     "default value": "def f(s=[]): s.append(1); return len(s)",
     "keyword default": "def f(*, s=[]): s.append(1); return len(s)",
+    "class attribute": "class C: n = 0\ndef f(): C.n += 1; return C.n",
+    "inherited attribute": "class B: n = 0\nclass C(B): pass\ndef f(): B.n += 1; return C.n",
+    "new special method": "class C: pass\ndef f(): old = bool(C()); C.__len__ = lambda self: 0; return old",
+    # In the next two, the standard library adds an attribute to a class when it is first used.
+    "copied instance": "import copy\nclass C: pass\ndef f(): old = len(vars(C)); copy.copy(C()); return old",
+    "implemented protocol": (
+        "class P(typing.Protocol): pass\nclass C(P): pass\ndef f(): old = len(vars(C)); C(); return old"
+    ),
     "list in a class": "class C: s = []\ndef f(): C.s.append(1); return len(C.s)",
     "list in an enum": "class Kind(enum.Enum): A = [1, 2]\ndef f(): return Kind.A.value.pop()",
     "field": "@dataclasses.dataclass\nclass C: n: int = 0\nc = C()\ndef f(): c.n += 1; return c.n",
@@ -78,10 +89,14 @@ RESTORABLE = {
     "simulated module": "def f(): time.n = getattr(time, 'n', 0) + 1; return time.n",
 }
 NOT_RESTORABLE = {
-    "class attribute": "class C: n = 0\ndef f(): C.n += 1; return C.n",
     "slot": "class C: __slots__ = ['n']\nc = C()\ndef f(): c.n = getattr(c, 'n', 0) + 1; return c.n",
     "nonlocal": "def g(n=0):\n def f(): nonlocal n; n += 1; return n\n return f\nf = g()",
     "order of keys": "d = {'a': 1, 'b': 1}\ndef f(): key = next(iter(d)); d[key] = d.pop(key); return key",
+    "position in a set": "s = {1, 2, 3}\ndef f(): item = s.pop(); s.add(item); return item",
+    "changed key": (
+        "@dataclasses.dataclass(unsafe_hash=True)\nclass C: n: int\nd = {}\n"
+        "def f(): c = C(1); d[c] = 1; c.n = 2; return len(d)"
+    ),
     "count": "c = itertools.count()\ndef f(): return next(c)",
     "iterator": "f = iter([1, 2]).__next__",
     "generator": "g = (n for n in (1, 2))\ndef f(): return next(g)",
@@ -107,6 +122,14 @@ RESET_BY_LOADING = {
     ),
     "module": "json.n = 0\ndef f(): json.n += 1; return json.n",
     "class in a module": "json.JSONEncoder.n = 0\ndef f(): json.JSONEncoder.n += 1; return json.JSONEncoder.n",
+    "class of a logger": "type(log).n = 0\ndef f(): type(log).n += 1; return log.n",
+    "module from importlib": (
+        "import importlib\nm = importlib.import_module('string'); m.n = 0\ndef f(): m.n += 1; return m.n"
+    ),
+    "wrapped list": (
+        "vars(log).setdefault('s', collections.UserList()).clear()\ndef f(): log.s.append(1); return len(log.s)"
+    ),
+    "filter added by a call": "def f(): log.addFilter(logging.Filter()); return len(log.filters)",
     "helper": "mark_sent.n = 0\ndef f(): mark_sent.n += 1; return mark_sent.n",
     "environment": "e = os.environ; e.pop('SEEN', 0)\ndef f(): old = 'SEEN' in e; e['SEEN'] = '1'; return old",
     "emptied file": "open('a', 'w').close()\ndef f():\n with open('a', 'a') as a: a.write('a'); return a.tell()",
@@ -124,6 +147,8 @@ DIFFERENT_EACH_TIME = {
     "entropy": "is_odd = os.urandom(1)[0] % 2",
     "count of loads": "log.n = getattr(log, 'n', 0) + 1",
     "log filter": "log.addFilter(lambda record: True)",
+    "log record factory": "logging.setLogRecordFactory(functools.partial(logging.LogRecord))",
+    "value that can't be compared": "n = decimal.Decimal('sNaN')",
     "address": "name = id(f)",
 }
 CASES = CONSTANT | RESTORABLE | NOT_RESTORABLE | RESET_BY_LOADING | DIFFERENT_EACH_TIME
@@ -157,9 +182,9 @@ def isolate(program):
         with TemporaryDirectory() as folder, chdir(folder), decimal.localcontext():
             yield
     finally:
-        program.remove_log_handlers()
+        program.reset_logging()
         logging.root.manager.loggerDict.pop("memory-cases", None)
         os.environ.pop("SEEN", None)
-        for shared in (json, json.JSONEncoder, program.helpers["mark_sent"]):
+        for shared in (json, json.JSONEncoder, logging.Logger, string, program.helpers["mark_sent"]):
             if hasattr(shared, "n"):
                 del shared.n

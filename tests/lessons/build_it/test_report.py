@@ -13,7 +13,7 @@ from lessons.build_it.rounds import ROUNDS
 from lessons.build_it.story import Mark
 from lessons.catalog.excerpts import read_source
 from lessons.simulation import facts
-from tests.lessons.build_it.designs import WRONG, after_saving_unpaid, once, source_of
+from tests.lessons.build_it.designs import WRONG, after_saving_unpaid, once, receipt, source_of
 from webapp.stage.export import report_lines
 
 NAIVE, SOLUTION = (read_source(f"build_it/versions/{name}.py") for name in ("naive", "with_outbox"))
@@ -317,6 +317,53 @@ def test_log_handlers_do_not_pile_up_from_run_to_run():
 
     assert report.run.recording.output == ["1", "2"]
     assert not logging.getLogger("shop").handlers
+
+
+@pytest.mark.parametrize(
+    "install",
+    [
+        "log.addFilter(mark)",
+        "make = logging.getLogRecordFactory()\nlogging.setLogRecordFactory(lambda *args: mark(make(*args)))",
+    ],
+    ids=["filter", "record factory"],
+)
+def test_log_hooks_neither_pile_up_nor_outlive_the_check(install):
+    setup = f"""
+import logging
+log = logging.getLogger("shop")
+log.addHandler(logging.StreamHandler())
+def mark(record):
+    record.msg += "!"
+    return record
+{install}
+"""
+    factory = logging.getLogRecordFactory()
+
+    report = check(setup + NAIVE.replace(ADD_POINTS, f"log.error('paid'); {ADD_POINTS}"), ROUNDS[0])
+
+    assert report.run.recording.output == ["paid!", "paid!"]
+    assert not logging.getLogger("shop").filters
+    assert logging.getLogRecordFactory() is factory
+
+
+def test_type_hints_name_the_classes_of_the_running_process_even_after_a_pause():
+    classes = """
+from typing import get_type_hints
+class Kind: pass
+class Event:
+    kind: "Kind"
+"""
+    design = classes + receipt("""
+        if get_type_hints(Event)["kind"] is not Kind:
+            raise TypeError("This class belongs to another process")
+        finish(queue, mailer, job, order["order_id"])
+    """)
+    round = replace(ROUNDS[0], kinds=("race",))
+
+    report = check(source_of(design), round)
+
+    assert report.status == "passed", report.story
+    assert report.schedules[1] > 0
 
 
 def test_pass_counts_the_schedules_that_were_run_and_never_says_correct():
