@@ -333,15 +333,18 @@ raise SystemExit(str(len(results)) + " cases passed")
     expect(page.locator("#story")).to_have_text(f"SystemExit: {len(CASES)} cases passed")
 
 
-def test_long_search_shows_its_progress_and_can_be_stopped(open_page):
-    page = open_page("/build?round=5")
+@pytest.mark.parametrize("viewport", [DESKTOP, PHONE], ids=["laptop", "phone"])
+def test_long_search_shows_its_progress_and_can_be_stopped(open_page, viewport):
+    page = open_page("/build?round=5", viewport=viewport)
     # Each extra query adds fault points, so this search is still running when Stop is pressed.
     queries = "\nfirst = relay\ndef relay(db, queue):\n    first(db, queue)\n" + "    db.execute('SELECT 1')\n" * 5
     source = read_source(f"build_it/versions/{ROUNDS[4].solution}.py") + queries
     write_code(page, source)
+    page.locator("[data-run]").evaluate("button => button.scrollIntoView({ block: 'end', behavior: 'instant' })")
 
     page.locator("[data-run]").click()
     expect(page.locator("#searching")).to_contain_text("schedules with", timeout=PYTHON_TIMEOUT_MS)
+    expect(page.locator("#searching")).to_be_in_viewport(ratio=0.95)
     page.get_by_role("button", name="Stop").click()
 
     expect(page.locator("[data-outcome]")).to_have_attribute("data-outcome", "stopped")

@@ -31,14 +31,24 @@ const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 export function setUpChecker(page, { onReport, ...options }) {
   let firstStep = 1; // The step at which the "Watch it" button starts playing the run.
 
-  const workbench = new Workbench(page, { ...options, createJob, showResult, onProgress: showProgress });
+  const workbench = new Workbench(page, { ...options, createJob, showResult, onProgress });
   const showStep = (query, goOptions) => go(`${page.dataset.url}&${query}`, goOptions);
+  // After a review is answered, the checker runs the change as proof. The learner is reading the explanation at that
+  // point, so the run doesn't play and the page doesn't scroll.
+  const isProof = () => page.dataset.phase === "answered";
 
   function createJob(source) {
     stopPlayback();
     hideReport();
     byId("view-run").inert = true; // The worker is about to forget the run on the stage, so its links would fail.
     return { source, round: Number(page.dataset.round) };
+  }
+
+  function onProgress(progress) {
+    const isFirst = byId("searching").hidden;
+    showProgress(progress);
+    // Scroll only once, so that the learner can read something else during the wait.
+    if (isFirst && !isProof()) byId("searching").scrollIntoView({ block: "nearest" });
   }
 
   async function showResult({ verdict: report, steps, summary }, { source }) {
@@ -48,23 +58,20 @@ export function setUpChecker(page, { onReport, ...options }) {
     if (!steps && !byId("view-run").hidden) showView("guide");
     if (!report) return summary;
 
-    // After a review is answered, the checker runs the change as proof. The learner is reading the explanation at that
-    // point, so the run doesn't play and the page doesn't scroll.
-    const isProof = page.dataset.phase === "answered";
     showReport(report, steps);
     firstStep = report.faults.length ? "fault" : 1;
     onReport(report);
     if (workbench.text === source) workbench.annotate(report.marks);
     if (steps) {
       const failedAfterFault = report.status === "failed" && report.faults.length > 0;
-      const plays = failedAfterFault && !isProof && !reducedMotion.matches;
+      const plays = failedAfterFault && !isProof() && !reducedMotion.matches;
       await showStep(plays ? "step=fault&play=1" : "step=last", { quiet: true });
       if (options.signal.aborted) return;
       // If the code has an error, such as a typo, the guide stays open, because it helps more than the run does.
       if (report.status === "failed") showView("run");
     }
-    announce(isProof ? `The proof: ${report.headline}` : report.headline);
-    if (!isProof) byId("result").scrollIntoView({ block: "nearest" });
+    announce(isProof() ? `The proof: ${report.headline}` : report.headline);
+    if (!isProof()) byId("result").scrollIntoView({ block: "nearest" });
     return STATUS_MESSAGES.get(report.status);
   }
 
