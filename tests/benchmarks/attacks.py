@@ -37,12 +37,13 @@ _seeds = itertools.count(2)
 
 
 class Attack(NamedTuple):
-    """Many requests at once. Each puts a different number in the URL's "{}", so that no run is cached."""
+    """Many requests at once. Each puts the next of `numbers` in the URL's "{}", to avoid the cache of runs."""
 
     url: str
     requests: int
     abandon: bool = False
     method: str = "GET"
+    numbers: Iterator[int] = _seeds
 
 
 ATTACKS = {
@@ -53,6 +54,7 @@ ATTACKS = {
     ),
     # end extras
     "16 huge retry storms": Attack(HUGE_STORM, 16),
+    "200 long sales": Attack("/job-queue/add-workers?sale=long&workers={}", 200, numbers=itertools.cycle(range(5, 12))),
     "400 abandoned HEAD /teach": Attack("/teach", 400, abandon=True, method="HEAD"),
     "2,100 chapter pages": Attack("/retries?seed={}", 2_100),
 }
@@ -133,9 +135,10 @@ def start(app: Server, attack: Attack) -> list[asyncio.Task[None]]:
     """Send an attack's requests in the background."""
 
     async def request() -> None:
+        url = attack.url.format(next(attack.numbers))
         with suppress(TimeoutError, *CONNECTION_ERRORS):
             async with asyncio.timeout(0.5 if attack.abandon else None):
-                async with Browser(app.port).open(attack.url.format(next(_seeds)), method=attack.method) as response:
+                async with Browser(app.port).open(url, method=attack.method) as response:
                     await response.body.read()
 
     return [asyncio.create_task(request()) for _ in range(attack.requests)]
