@@ -1,10 +1,9 @@
-"""Shared test configuration: Hypothesis settings, databases and the --slow option."""
+"""Shared test configuration: Hypothesis settings, databases and the garbage collector."""
 
-import os
+import gc
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator
 from contextlib import closing
-from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
@@ -13,6 +12,7 @@ from hypothesis import HealthCheck, settings
 from jinja2 import FileSystemBytecodeCache
 
 from tests.postgres import PostgresServer, find_binaries
+from tests.tiers import skip_or_fail
 from webapp.db import Database
 from webapp.db.connect import open_database
 
@@ -56,21 +56,20 @@ def until_reached() -> Callable[..., None]:
 
 @pytest.fixture(scope="session")
 def _postgres_server() -> Iterator[PostgresServer]:
-    if not (find_binaries() and find_spec("psycopg") and find_spec("psycopg_pool")):
-        reason = "needs PostgreSQL (apt install postgresql) and the postgres extra (pip install -e '.[postgres]')"
-        (pytest.fail if os.environ.get("CI") else pytest.skip)(reason)
+    if not find_binaries():
+        skip_or_fail("needs PostgreSQL (apt install postgresql)")
     with PostgresServer() as server:
         yield server
 
 
 @pytest.fixture
 def postgres(_postgres_server: PostgresServer) -> PostgresServer:
-    """Return the shared PostgreSQL server, running. A test may stop it."""
+    """Return the shared PostgreSQL server, running. A test may stop it. Tests that use it are integration tests."""
     _postgres_server.start()
     return _postgres_server
 
 
-@pytest.fixture(params=["sqlite", "postgres"])
+@pytest.fixture(params=["sqlite", pytest.param("postgres", marks=pytest.mark.integration)])
 def database_url(request: pytest.FixtureRequest, tmp_path: Path) -> str:
     """Return a DATABASE setting for a new, empty database. The test runs once on each kind of database."""
     if request.param == "sqlite":
@@ -85,11 +84,13 @@ def database(database_url: str) -> Iterator[Database]:
         yield database
 
 
-def pytest_addoption(parser: pytest.Parser) -> None:
-    parser.addoption("--slow", action="store_true", help="also run the tests marked `slow`")
+def pytest_collection_modifyitems(items: list[pytest.Function]) -> None:
+    for item in items:
+        if "postgres" in item.fixturenames:
+            item.add_marker(pytest.mark.integration)
 
 
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    if not config.getoption("slow"):
-        config.hook.pytest_deselected(items=[item for item in items if item.get_closest_marker("slow")])
-        items[:] = [item for item in items if not item.get_closest_marker("slow")]
+def pytest_collection_finish() -> None:
+    """Stop the garbage collector from rescanning every module and test, and let it run less often."""
+    gc.freeze()
+    gc.set_threshold(50_000)

@@ -18,7 +18,7 @@ def read(name):
 
 
 def test_the_example_of_a_page_level_test_passes(tmp_path, monkeypatch):
-    # CI passes --slow in this variable, and pytest doesn't know that option outside this repository.
+    # This variable may hold options such as --slow, which pytest doesn't know outside this repository.
     monkeypatch.delenv("PYTEST_ADDOPTS", raising=False)
     example = re.search(r"```python\n(.*?)```", read("docs/page-tests.md"), re.DOTALL)[1]
     (tmp_path / "test_example.py").write_text(example, encoding="utf-8")

@@ -8,7 +8,7 @@ import subprocess
 import sys
 import tempfile
 from pathlib import Path
-from typing import NoReturn, Self
+from typing import Self
 
 import pytest
 from playwright.sync_api import Page, ViewportSize, expect
@@ -85,13 +85,6 @@ class Server:
 def find_chromium() -> str | None:
     """Return the path in QUEUE_LAB_CHROMIUM, or else that of a Chromium on the PATH."""
     return os.environ.get("QUEUE_LAB_CHROMIUM") or next(filter(None, map(shutil.which, CHROMIUM_NAMES)), None)
-
-
-def skip_or_fail(reason: str) -> NoReturn:
-    """Skip a test whose browser is missing, except in CI, where a silent skip would hide the gap."""
-    if os.environ.get("CI"):
-        pytest.fail(reason)
-    pytest.skip(reason)
 
 
 def too_small(page: Page) -> list[str]:

@@ -6,8 +6,10 @@ from typing import Any
 
 import pytest
 from axe_playwright_python.sync_playwright import Axe
-from browser_helpers import DESKTOP, TIMEOUT_MS, Server, find_chromium, skip_or_fail
+from browser_helpers import DESKTOP, TIMEOUT_MS, Server, find_chromium
 from playwright.sync_api import Browser, Page, expect, sync_playwright
+
+from tests.tiers import skip_or_fail
 
 expect.set_options(timeout=TIMEOUT_MS)
 
@@ -16,6 +18,8 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     for item in items:
         if item.path.is_relative_to(Path(__file__).parent):
             item.add_marker(pytest.mark.browser)
+            if not item.get_closest_marker("quick"):
+                item.add_marker(pytest.mark.integration)
 
 
 @pytest.fixture(scope="session")

@@ -3,24 +3,23 @@
 import shutil
 
 import pytest
-from browser_helpers import DESKTOP, PYTHON_TIMEOUT_MS, TIMEOUT_MS, Stage, skip_or_fail
-from selenium import webdriver
-from selenium.common import WebDriverException
-from selenium.webdriver.common.by import By
-from selenium.webdriver.support import expected_conditions
-from selenium.webdriver.support.wait import WebDriverWait
+from browser_helpers import DESKTOP, PYTHON_TIMEOUT_MS, TIMEOUT_MS, Stage
 
 from lessons.build_it.rounds import ROUNDS
 from lessons.catalog import excerpts, exercises
-
-
-class Geckodriver(webdriver.FirefoxService):
-    def send_remote_shutdown_command(self):
-        """Skip the request, which geckodriver refuses. Selenium leaves the response open, and newer Pythons warn."""
+from tests.tiers import require_package, skip_or_fail
 
 
 @pytest.fixture
 def firefox():
+    require_package("selenium")
+    from selenium import webdriver
+    from selenium.common import WebDriverException
+
+    class Geckodriver(webdriver.FirefoxService):
+        def send_remote_shutdown_command(self):
+            """Skip the request, which geckodriver refuses. Selenium leaves the response open, and Python warns."""
+
     binary = shutil.which("firefox-esr") or shutil.which("firefox")
     geckodriver = shutil.which("geckodriver")
     if not (binary and geckodriver):
@@ -38,8 +37,9 @@ def firefox():
 
 
 def find(driver, selector, timeout_ms=TIMEOUT_MS):
-    located = expected_conditions.presence_of_element_located((By.CSS_SELECTOR, selector))
-    return WebDriverWait(driver, timeout_ms / 1000, poll_frequency=0.1).until(located, f"{selector} did not appear")
+    """Wait for an element to appear, and return it."""
+    driver.implicitly_wait(timeout_ms / 1000)
+    return driver.find_element("css selector", selector)
 
 
 def test_learner_steps_crashes_answers_and_solves_an_exercise(firefox, server):

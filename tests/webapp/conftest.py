@@ -1,12 +1,12 @@
 """Fixtures for web tests: applications, clients and parsed pages."""
 
-import os
 from functools import cache
 
 import pytest
 from bs4 import BeautifulSoup
 
 from tests.benchmarks.servers import find_nginx
+from tests.tiers import skip_or_fail
 from webapp import create_app
 
 
@@ -48,4 +48,4 @@ def soup(app):
 @pytest.fixture
 def require_nginx():
     if not find_nginx():
-        (pytest.fail if os.environ.get("CI") else pytest.skip)("needs nginx (apt install nginx-light)")
+        skip_or_fail("needs nginx (apt install nginx-light)")

@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing
 from http.client import HTTPConnection
 
+import psycopg
 import pytest
 
 from lessons.catalog import contents
@@ -19,7 +20,7 @@ from tests.benchmarks.lecture import open_lecture, vote_at_once
 from tests.benchmarks.servers import ROOT, start_gunicorn, start_nginx
 from webapp.runs import workers
 
-pytestmark = pytest.mark.usefixtures("require_nginx")
+pytestmark = [pytest.mark.integration, pytest.mark.usefixtures("require_nginx")]
 
 STUDENTS = 40
 
@@ -35,8 +36,6 @@ class Cluster:
         self.proxy = stack.enter_context(start_nginx(self.survivor, self.victim))
 
     def connect(self, **options):
-        import psycopg
-
         return psycopg.connect(self.url, **options)
 
     async def interrupt(self, students, item, fault):

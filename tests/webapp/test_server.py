@@ -12,7 +12,10 @@ from contextlib import ExitStack, suppress
 
 import pytest
 
-pytestmark = pytest.mark.skipif(os.name != "posix", reason="uses POSIX signals and resource limits")
+pytestmark = [
+    pytest.mark.integration,
+    pytest.mark.skipif(os.name != "posix", reason="uses POSIX signals and resource limits"),
+]
 
 PROGRAM = """
 from gevent import monkey; monkey.patch_all()

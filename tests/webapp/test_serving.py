@@ -18,6 +18,8 @@ from tests.benchmarks.client import Browser, wait_until
 from tests.benchmarks.lecture import open_lecture
 from tests.benchmarks.servers import GUNICORN, start_app, start_gunicorn
 
+pytestmark = pytest.mark.integration
+
 on_both_servers = pytest.mark.parametrize("start_server", [start_app, start_gunicorn], ids=["built-in", "gunicorn"])
 
 

@@ -7,14 +7,13 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 
+import psycopg
 import pytest
 
-psycopg = pytest.importorskip("psycopg")
-
-from lessons.build_it.promises import promises_of  # noqa: E402
-from lessons.build_it.report import check  # noqa: E402
-from lessons.build_it.reviews import REVIEWS  # noqa: E402
-from tests.shop_on_postgres import ShopProcess, broken_promises, create_shop  # noqa: E402
+from lessons.build_it.promises import promises_of
+from lessons.build_it.report import check
+from lessons.build_it.reviews import REVIEWS
+from tests.shop_on_postgres import ShopProcess, broken_promises, create_shop
 
 pytestmark = pytest.mark.slow
 

@@ -2,8 +2,11 @@ import re
 import subprocess
 import sys
 
+import pytest
+
 from lessons.catalog import excerpts
 from lessons.chapters.c02_job_queue.typed_receipts import send_a_receipt
+from tests.tiers import require_package
 
 EXAMPLE = excerpts.read_source("chapters/c02_job_queue/typed_receipts.py")
 ON_THE_HARDENED_QUEUE = EXAMPLE.replace("job_queue", "hardened_queue").replace("JobQueue", "HardenedQueue")
@@ -24,7 +27,9 @@ def test_a_typed_job_reaches_its_handler(make_queue, capsys):
     assert queue.pending == 0
 
 
+@pytest.mark.integration
 def test_mypy_accepts_the_example_on_both_queues_and_rejects_each_mistake_in_it(tmp_path):
+    require_package("mypy")
     (tmp_path / "unchanged.py").write_text(EXAMPLE, encoding="utf-8")
     (tmp_path / "hardened.py").write_text(ON_THE_HARDENED_QUEUE, encoding="utf-8")
     for name, (right, wrong) in MISTAKES.items():

@@ -4,12 +4,11 @@ from collections import Counter
 from contextlib import ExitStack
 from datetime import UTC, datetime, timedelta
 
+import psycopg
 import pytest
 
-psycopg = pytest.importorskip("psycopg")
-
-from lessons.take_home_postgres import checkout as shop  # noqa: E402
-from lessons.take_home_postgres import idempotent_consumer, job_queue, outbox  # noqa: E402
+from lessons.take_home_postgres import checkout as shop
+from lessons.take_home_postgres import idempotent_consumer, job_queue, outbox
 
 ORDER = {"order_id": 1001, "customer_id": 7, "email": "ada@example.com", "total_kobo": 2_042_500}
 NEVER_AWAITED = pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")

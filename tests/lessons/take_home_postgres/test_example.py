@@ -1,10 +1,6 @@
 """The example's connections, on a real PostgreSQL server."""
 
-import pytest
-
-psycopg = pytest.importorskip("psycopg")
-
-from lessons.take_home_postgres import example, job_queue  # noqa: E402
+from lessons.take_home_postgres import example, job_queue
 
 
 def fetch_value(db, query):

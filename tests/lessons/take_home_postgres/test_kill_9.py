@@ -7,8 +7,6 @@ from collections import Counter
 
 import pytest
 
-pytest.importorskip("psycopg")
-
 from lessons.build_it.rounds import ROUNDS
 from lessons.catalog.excerpts import read_source
 from tests.chaos import FAULTS, make_orders, run_chaos

@@ -6,15 +6,13 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, nullcontext, suppress
 from datetime import UTC, datetime, timedelta
 
+import psycopg
 import pytest
 
 from lessons.chapters.d02_testing import queue_tests
 from lessons.reference.clock import ManualClock
-
-psycopg = pytest.importorskip("psycopg")
-
-from lessons.take_home_postgres import idempotent_consumer as consumer  # noqa: E402
-from lessons.take_home_postgres import job_queue, outbox  # noqa: E402
+from lessons.take_home_postgres import idempotent_consumer as consumer
+from lessons.take_home_postgres import job_queue, outbox
 
 PROMISES = [name for name in vars(queue_tests) if name.startswith("test_")]
 LEASE_MS = 30_000

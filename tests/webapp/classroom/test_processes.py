@@ -15,6 +15,8 @@ import pytest
 
 from tests.benchmarks.servers import start_nginx_with
 
+pytestmark = pytest.mark.integration
+
 SERVER = """
 from gevent import monkey; monkey.patch_all()
 import sys

@@ -5,6 +5,7 @@ import sys
 import threading
 import zipfile
 
+import psycopg
 import pytest
 from bs4 import BeautifulSoup
 
@@ -113,7 +114,6 @@ def test_solved_review_counts_toward_progress_but_not_as_a_round(client):
 
 
 def test_postgres_download_does_what_its_readme_shows(client, postgres, tmp_path):
-    psycopg = pytest.importorskip("psycopg")
     zipfile.ZipFile(io.BytesIO(client.get("/build/postgres.zip").data)).extractall(tmp_path)
     session = (tmp_path / "README.md").read_text().split("```console\n")[1].split("```")[0]
     url = postgres.create_database()

@@ -8,11 +8,14 @@ from contextlib import suppress
 from pathlib import Path
 from subprocess import PIPE
 
+import psutil
 import pytest
 
 from lessons.extras.real_queues import recording
 from lessons.extras.real_queues.cases import CASES, find_case
 from lessons.extras.real_queues.harness import RunError
+
+pytestmark = pytest.mark.integration
 
 FAST_CASES = {"postgres.crash-before-ack", "celery-acks-late.crash-before-ack"}
 
@@ -30,8 +33,6 @@ def temp_root(tmp_path_factory, monkeypatch):
 
 def processes_in(folder):
     """Find a run's processes by their working directory, which also finds orphans."""
-    import psutil
-
     return [process for process in psutil.process_iter(["cwd"]) if (process.info["cwd"] or "").startswith(str(folder))]
 
 
@@ -85,8 +86,6 @@ def test_command_listens_only_on_loopback_and_cleans_up_when_interrupted(system,
 
 
 def listening_addresses(folder):
-    import psutil
-
     sockets = []
     for process in processes_in(folder):
         with suppress(psutil.NoSuchProcess):
