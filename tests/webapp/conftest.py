@@ -3,9 +3,9 @@
 from functools import cache
 
 import pytest
-from bs4 import BeautifulSoup
 
 from tests.benchmarks.servers import find_nginx
+from tests.markup import parse_html
 from tests.tiers import skip_or_fail
 from webapp import create_app
 
@@ -40,7 +40,7 @@ def soup(app):
     def get(url):
         response = app.test_client().get(url, follow_redirects=True)
         assert (response.status_code, response.mimetype) == (200, "text/html"), url
-        return BeautifulSoup(response.text, "html.parser")
+        return parse_html(response.text)
 
     return get
 

@@ -5,8 +5,7 @@ import socket
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from bs4 import BeautifulSoup
-
+from tests.markup import parse_html
 from webapp.runs import workers
 from webapp.stage.templating import data_root
 
@@ -47,7 +46,7 @@ def describe_comparison(client, url):
 
 
 def _describe_frame(html):
-    for side in BeautifulSoup(html, "html.parser").select("[data-testid=side]"):
+    for side in parse_html(html).select("[data-testid=side]"):
         title, clock, outcome = (side.select_one(part) for part in (".caption", ".clock", ".pill"))
         caption = side.select(".log a")[-1].text
         yield title.text, f"{clock.text.strip()} | {outcome['data-status']}: {outcome.span.text} | {caption}"

@@ -1,7 +1,8 @@
 import pytest
-from bs4 import BeautifulSoup
 from hypothesis import given, settings
 from hypothesis import strategies as st
+
+from tests.markup import parse_html
 
 JSON = {"Accept": "application/json"}
 
@@ -31,7 +32,7 @@ def test_all_invalid_fields_are_reported_together(client):
 @pytest.mark.parametrize("path", ["/no-such", "/retries/no-such", "/a/b/c/d", "/%ff%00"])
 def test_404_page_links_to_a_page_that_exists(client, path):
     response = client.get(path)
-    back = BeautifulSoup(response.text, "html.parser").select("main a")[-1]["href"]
+    back = parse_html(response.text).select("main a")[-1]["href"]
 
     assert response.status_code == 404
     assert client.get(back).status_code == 200

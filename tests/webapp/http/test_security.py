@@ -3,9 +3,9 @@ from base64 import b64encode
 from hashlib import sha256
 
 import pytest
-from bs4 import BeautifulSoup
 from flask import Flask, request
 
+from tests.markup import parse_html
 from webapp import logs
 from webapp.http import security
 from webapp.http.rate_limit import client_network
@@ -49,7 +49,7 @@ def test_responses_have_strict_security_headers(client, url):
 @pytest.mark.parametrize("url", PAGES)
 def test_pages_contain_nothing_that_the_policy_blocks(client, url):
     response = client.get(url)
-    page = BeautifulSoup(response.text, "html.parser")
+    page = parse_html(response.text)
     (inline_script,) = page.select("script:not([src^='/static/'], [type='application/json'])")
     digest = b64encode(sha256(inline_script.string.encode()).digest()).decode()
 

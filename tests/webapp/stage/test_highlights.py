@@ -8,6 +8,7 @@ import pytest
 from bs4 import BeautifulSoup
 
 from lessons.catalog import contents
+from tests.markup import parse_html
 from webapp.http import sse
 
 MS_PER_WORD = 240  # 250 words a minute
@@ -34,7 +35,7 @@ class Playback(NamedTuple):
 def load(client, url, **options):
     response = client.get(url, follow_redirects=True, **options)
     assert response.status_code == 200, url
-    return BeautifulSoup(response.text, "html.parser")
+    return parse_html(response.text)
 
 
 @pytest.fixture
@@ -49,7 +50,7 @@ def play(client, monkeypatch):
         updates = [load(client, link["href"], headers={"HX-Request": "true"})]
         if stream := updates[0].select_one("[id^=stream-]"):
             events = client.get(stream["hx-sse:connect"], buffered=True).text.split("\nid: ")[1:]
-            updates += [BeautifulSoup(event.replace("\ndata: ", "\n"), "html.parser") for event in events]
+            updates += [parse_html(event.replace("\ndata: ", "\n")) for event in events]
         return Playback(
             captions=[update.select_one("#caption").text for update in updates],
             durations_ms=[(end - start) * 1_000 for start, end in pairwise([0, *deadlines])],

@@ -3,9 +3,9 @@
 from itertools import pairwise
 
 import pytest
-from bs4 import BeautifulSoup
 
 from lessons.catalog import contents
+from tests.markup import parse_html
 from webapp.stage.timeline import AXIS_HEIGHT, LABEL_WIDTH, ROW_HEIGHT, WIDTH, render_timeline, step_positions
 
 RUNS = [
@@ -44,13 +44,13 @@ def describe(svg, positions):
 @pytest.mark.parametrize(("slug", "settings", "step"), RUNS, ids=[f"{slug} at {step}" for slug, _, step in RUNS])
 def test_timeline(slug, settings, step, snapshot):
     run = contents.scenario(slug).play(**settings)
-    svg = BeautifulSoup(render_timeline(run.recording, run.step_number(step)), "html.parser").svg
+    svg = parse_html(render_timeline(run.recording, run.step_number(step))).svg
     assert "\n".join(describe(svg, step_positions(run.recording))) == snapshot
 
 
 def test_good_and_bad_marks_differ_in_shape_as_well_as_color():
     recording = contents.scenario("redelivery").play().recording
-    svg = BeautifulSoup(render_timeline(recording, len(recording.steps)), "html.parser")
+    svg = parse_html(render_timeline(recording, len(recording.steps)))
     good, bad = (svg.select_one(f"path.{tone}")["d"].partition("l")[2] for tone in ("good", "bad"))
 
     assert good != bad

@@ -7,16 +7,16 @@ import zipfile
 
 import psycopg
 import pytest
-from bs4 import BeautifulSoup
 
 from lessons.build_it import hints
 from lessons.build_it.reviews import REVIEWS
 from lessons.build_it.rounds import ROUNDS
 from lessons.catalog.excerpts import read_source
+from tests.markup import parse_html
 
 
 def parse(response):
-    return BeautifulSoup(response.text, "html.parser")
+    return parse_html(response.text)
 
 
 def current_round(page):
@@ -41,7 +41,7 @@ def test_invalid_query_is_rejected(client, query):
 
 def test_page_resumes_at_the_first_round_that_is_not_passed(client):
     def soup(url):
-        return BeautifulSoup(client.get(url).text, "html.parser")
+        return parse_html(client.get(url).text)
 
     assert current_round(soup("/build")) == "1"
 
@@ -103,7 +103,7 @@ def test_invalid_answer_is_rejected(client, query, answer, field):
 
 def test_solved_review_counts_toward_progress_but_not_as_a_round(client):
     def soup(url):
-        return BeautifulSoup(client.get(url).text, "html.parser")
+        return parse_html(client.get(url).text)
 
     (chip,) = soup("/build?review=3").select("[data-solved-url]")
     client.post(chip["data-solved-url"])
@@ -136,7 +136,7 @@ def test_postgres_download_does_what_its_readme_shows(client, postgres, tmp_path
 
 
 def test_every_hint_has_a_link_to_the_page_that_explains_it(client):
-    html = BeautifulSoup(client.get("/build?round=5").text, "html.parser")
+    html = parse_html(client.get("/build?round=5").text)
     links = {span["data-page"]: span.a for span in html.select("[data-page]")}
 
     assert links[hints.LOST_UPDATE.page].text == "Lost updates"

@@ -1,7 +1,8 @@
 """The "Fix it" puzzles, used through their links, as a browser without JavaScript does."""
 
 import pytest
-from bs4 import BeautifulSoup
+
+from tests.markup import parse_html
 
 CONSUMER = "/idempotent-consumer/fix-it"
 CHECKOUT = "/outbox/fix-it"
@@ -12,7 +13,7 @@ def load(client, url):
     response = client.get(url)
     assert response.status_code == 200, url
     assert 'http-equiv="refresh"' not in response.text or "play=1" in url
-    return BeautifulSoup(response.text, "html.parser").select_one(".scene.current")
+    return parse_html(response.text).select_one(".scene.current")
 
 
 def press(client, scene, *buttons):

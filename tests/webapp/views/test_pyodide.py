@@ -7,11 +7,11 @@ from base64 import b64encode
 from hashlib import sha256
 
 import pytest
-from bs4 import BeautifulSoup
 
 from lessons import quiz
 from lessons.build_it.rounds import ROUNDS
 from lessons.catalog import excerpts, exercises
+from tests.markup import parse_html
 
 RUN_JOBS = """
 results = []
@@ -39,7 +39,7 @@ def run_jobs(app, client, tmp_path):
 
 def test_sandbox_has_no_origin_and_its_policy_allows_no_host(app, client):
     response = client.get(app.jinja_env.globals["asset"]("js/python/sandbox.html"))
-    page = BeautifulSoup(response.text, "html.parser")
+    page = parse_html(response.text)
     script_hash = b64encode(sha256(page.script.string.replace("\r\n", "\n").encode()).digest()).decode()
 
     assert response.headers["Content-Security-Policy"] == "sandbox allow-scripts"

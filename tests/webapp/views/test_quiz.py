@@ -1,7 +1,7 @@
 import pytest
-from bs4 import BeautifulSoup
 
 from lessons import quiz
+from tests.markup import parse_html
 from webapp.db import DatabaseUnavailable
 from webapp.learners import identity
 
@@ -25,7 +25,7 @@ def form_for(question, correct):
 
 
 def select(response, selector):
-    return BeautifulSoup(response.text, "html.parser").select(selector)
+    return parse_html(response.text).select(selector)
 
 
 @pytest.mark.parametrize(("score", "passed"), [(3, False), (4, True)])

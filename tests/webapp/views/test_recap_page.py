@@ -1,10 +1,10 @@
 """The recap's crash table, and the page for each of its cells."""
 
-from bs4 import BeautifulSoup
+from tests.markup import parse_html
 
 
 def page(client, url):
-    return BeautifulSoup(client.get(url).text, "html.parser")
+    return parse_html(client.get(url).text)
 
 
 def test_a_cell_opens_its_run_with_the_program(client):

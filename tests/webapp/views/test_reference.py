@@ -8,10 +8,10 @@ import zipfile
 from urllib.parse import urlsplit
 
 import pytest
-from bs4 import BeautifulSoup
 
 from lessons.catalog import contents
 from lessons.catalog.excerpts import LESSONS
+from tests.markup import parse_html
 
 FILES = sorted((LESSONS / "reference").glob("*.py"))
 MAIN_PATH = [
@@ -27,7 +27,7 @@ MAIN_PATH = [
 
 
 def get_stage(client, url):
-    return BeautifulSoup(client.get(url, headers={"HX-Request": "true"}).text, "html.parser")
+    return parse_html(client.get(url, headers={"HX-Request": "true"}).text)
 
 
 def test_the_index_lists_every_file_in_reading_order(soup):

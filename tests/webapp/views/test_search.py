@@ -3,8 +3,8 @@
 from urllib.parse import urldefrag
 
 import pytest
-from bs4 import BeautifulSoup
 
+from tests.markup import parse_html
 from webapp.content.search import MAX_QUERY_LENGTH, SiteSearch, site_search
 from webapp.content.search_documents import Document, collect_documents
 
@@ -12,7 +12,7 @@ from webapp.content.search_documents import Document, collect_documents
 def search(client, query):
     response = client.get("/search", query_string={"q": query})
     assert response.status_code == 200
-    return BeautifulSoup(response.text, "html.parser").main
+    return parse_html(response.text).main
 
 
 def hits(query):
