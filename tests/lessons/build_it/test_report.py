@@ -63,6 +63,15 @@ def test_hint_says_that_a_failed_click_undid_another_clicks_payment(undo):
     assert report.hint == hints.PAYMENT_UNDONE
 
 
+@pytest.mark.parametrize(("kind", "hint"), [("timeout", hints.FINAL_ERROR), ("crash", hints.STUCK_ORDER)])
+def test_hint_for_an_order_that_is_never_charged_again_fits_the_fault(kind, hint):
+    source = source_of(WRONG["a payment in progress turns later clicks away"][-1])
+
+    report = check(source, replace(ROUNDS[3], kinds=(kind,), roles=("checkout",)))
+
+    assert report.hint == hint
+
+
 def test_stage_shows_whose_rows_are_uncommitted_and_who_is_blocked():
     run = check(source_of(WRONG["any error counts as a duplicate"][-1]), ROUNDS[-1]).run
     step = next(number for number in range(1, run.last) if "holds a lock" in run.caption(number))
