@@ -10,6 +10,7 @@ operating system's randomness.
 
 import contextlib
 import io
+import logging
 import random
 import sys
 import traceback
@@ -19,11 +20,14 @@ from dataclasses import dataclass, replace
 from itertools import chain
 from typing import Any, NoReturn
 
+from lessons.authoring.learner_code import TimedCode
+
 FILENAME = "exercise.py"
 MODULE_NAME = "exercise"
 RANDOM_SCHEDULES = 300
 MAX_FAILURES_TO_SHRINK = 10
 MAX_OUTPUT_CHARS = 2_000
+MAX_LOOP_S = 3
 CRASHED = "the process crashed"
 
 Operation = tuple[Any, ...]  # (name, *arguments)
@@ -48,6 +52,7 @@ class Verdict:
     """The result of a check. After a failure, `steps` is a minimal counterexample and `output` is what it printed.
 
     An exercise with several stages also gives the titles of those that passed, and of the one that failed.
+    `line` is the line of an endless loop, if the test failed because of one.
     """
 
     solved: bool
@@ -58,6 +63,7 @@ class Verdict:
     output: str = ""
     passed_stages: tuple[str, ...] = ()
     failed_stage: str = ""
+    line: int | None = None
 
 
 class Trace:
@@ -119,7 +125,7 @@ class Trace:
 class Submission:
     """A callable proxy for the function or class that the learner wrote."""
 
-    def __init__(self, code: types.CodeType, name: str) -> None:
+    def __init__(self, code: TimedCode, name: str) -> None:
         self._code = code
         self._name = name
         self.restart()
@@ -131,7 +137,7 @@ class Submission:
         """Simulate a process restart by executing the code in a fresh module."""
         module = types.ModuleType(MODULE_NAME)
         sys.modules[MODULE_NAME] = module  # dataclasses look up their module
-        exec(self._code, module.__dict__)
+        self._code.execute(module.__dict__)
         self._target: Any = getattr(module, self._name, None)
         if not callable(self._target):
             raise Mismatch(f"a function or class named {self._name}", f"{self._name} is not defined")
@@ -166,12 +172,19 @@ def check_submission(
     `on_progress` is called before each schedule, so that the caller can tell a slow machine from an infinite loop.
     Raises SyntaxError if `source` doesn't compile.
     """
-    code = compile(source, FILENAME, "exec")
+    code = TimedCode(source, FILENAME, MAX_LOOP_S)
+    stuck: Verdict | None = None
 
     def run(schedule: Schedule) -> Verdict | None:
+        nonlocal stuck
+        if stuck:  # An endless loop takes seconds to detect, so the first test that has one is the last to run.
+            return None
         if on_progress:
             on_progress()
-        return _run_schedule(code, name, driver, schedule)
+        failure = _run_schedule(code, name, driver, schedule)
+        if code.endless_loop:
+            stuck = failure
+        return failure
 
     if setup_failure := run(()):  # An empty schedule only loads the code and runs the driver's setup.
         return setup_failure
@@ -190,7 +203,7 @@ def check_submission(
         return Verdict(solved=True, test_count=len(schedules))
     shortest = _find_shortest_failure(run, failing, schedules)
     # Nondeterministic code may not fail a second time. In that case, report the original failure.
-    verdict = run(shortest) or verdicts[0]
+    verdict = run(shortest) or stuck or verdicts[0]
     return replace(verdict, test_count=len(schedules))
 
 
@@ -268,7 +281,7 @@ def _list_turns(schedule: Schedule) -> list[int]:
     return [_instance_number(operation) for operation in schedule]
 
 
-def _run_schedule(code: types.CodeType, name: str, driver: Driver, schedule: Schedule) -> Verdict | None:
+def _run_schedule(code: TimedCode, name: str, driver: Driver, schedule: Schedule) -> Verdict | None:
     """Run one schedule against a fresh copy of the code. Return the failure, or None if it passes."""
     steps: list[str] = []
     # The log numbers the instances in the order in which they first appear.
@@ -278,7 +291,7 @@ def _run_schedule(code: types.CodeType, name: str, driver: Driver, schedule: Sch
         prefix = f"instance {label}: " if len(instances) > 1 else ""
         traces[instance] = Trace(steps, prefix)
     mismatch = None
-    with contextlib.redirect_stdout(io.StringIO()) as output, _seeded_random():
+    with _capture_output() as output, _seeded_random():
         try:
             _interleave(Submission(code, name), driver, schedule, traces)
         except Mismatch as error:
@@ -294,6 +307,10 @@ def _run_schedule(code: types.CodeType, name: str, driver: Driver, schedule: Sch
         if trace.first_mismatch:
             mismatch = trace.first_mismatch
             break
+    line = None
+    if code.endless_loop:
+        mismatch = Mismatch("the call returns", str(code.endless_loop))
+        line = code.endless_loop.line
     if mismatch is None:
         return None
     return Verdict(
@@ -303,6 +320,7 @@ def _run_schedule(code: types.CodeType, name: str, driver: Driver, schedule: Sch
         expected=mismatch.expected,
         got=mismatch.got,
         output=output.getvalue()[:MAX_OUTPUT_CHARS],
+        line=line,
     )
 
 
@@ -318,6 +336,38 @@ def _interleave(submission: Submission, driver: Driver, schedule: Schedule, trac
             drivers[instance] = generator
             next(drivers[instance], None)  # Run the driver's setup, up to its first operation.
         next(drivers[instance], None)
+
+
+class _Output(io.StringIO):
+    """Stops growing once it has enough to show, so that a loop that prints can't use up the memory."""
+
+    def write(self, text: str) -> int:
+        if self.tell() < MAX_OUTPUT_CHARS:
+            super().write(text)
+        return len(text)
+
+
+@contextlib.contextmanager
+def _capture_output() -> Iterator[io.StringIO]:
+    """Collect everything that one test prints or logs.
+
+    A log handler keeps the stream that it was created with, so each test starts without handlers, as a process does.
+    """
+    earlier_handlers = {logger: logger.handlers for logger in _list_loggers()}
+    for logger in earlier_handlers:
+        logger.handlers = []
+    output = _Output()
+    try:
+        with contextlib.redirect_stdout(output), contextlib.redirect_stderr(output):
+            yield output
+    finally:
+        for logger in _list_loggers():
+            logger.handlers = earlier_handlers.get(logger, [])
+
+
+def _list_loggers() -> list[logging.Logger]:
+    entries = (logging.root, *logging.root.manager.loggerDict.values())
+    return [entry for entry in entries if isinstance(entry, logging.Logger)]  # The others are placeholders.
 
 
 @contextlib.contextmanager

@@ -1,7 +1,9 @@
+import logging
 import random
 
 import pytest
 
+from lessons.authoring import exercise_checker
 from lessons.authoring.exercise_checker import Mismatch, Trace, check_submission, shrink, simplify
 
 CALL = ("call",)
@@ -50,6 +52,51 @@ def test_missing_function_is_reported_without_steps():
 
 def test_output_of_the_failing_schedule_is_included():
     assert check_counter("def make():\n    return lambda: print('debug')\n").output == "debug\n"
+
+
+@pytest.mark.parametrize(
+    ("setup", "statement", "output"),
+    [
+        ("", "print('debug', file=sys.stderr)", "debug\n"),
+        ("", "logging.warning('debug')", "WARNING:root:debug\n"),
+        ("log = logging.getLogger('queue')", "log.error('debug')", "debug\n"),
+        ("logging.basicConfig(format='%(message)s!')", "logging.error('debug')", "debug!\n"),
+        ("log = logging.getLogger('queue'); log.addHandler(logging.StreamHandler())", "log.error('debug')", "debug\n"),
+    ],
+)
+def test_logs_are_captured_and_each_test_shows_only_its_own(setup, statement, output, capsys):
+    source = f"import logging, sys\n{setup}\ndef make():\n    return lambda: {statement}\n"
+    exec(source, {})  # The browser runs the file once before the tests, and its handlers are still there.
+    handlers = list(logging.root.handlers)
+
+    verdict = check_counter(source)
+
+    assert verdict.output == output
+    assert capsys.readouterr() == ("", "")
+    assert logging.root.handlers == handlers
+    logging.getLogger("queue").handlers.clear()
+
+
+@pytest.mark.parametrize(
+    ("loop", "line"),
+    [
+        ("while True:\n        for job in range(1000): pass", 4),
+        ("for job in range(2):\n        while True: pass", 5),
+        ("for attempt in itertools.count(): time.sleep(0.01)", 4),
+        ("while True:\n        try: time.sleep(0.01)\n        except: pass", 4),
+        ("try:\n        while True: pass\n    except: return 1", 5),
+    ],
+)
+def test_endless_loop_fails_the_first_test_that_reaches_it_and_names_its_line(loop, line, monkeypatch):
+    monkeypatch.setattr(exercise_checker, "MAX_LOOP_S", 0.2)
+    source = f"import itertools, time\ndef count():\n    print('waiting')\n    {loop}\nmake = lambda: count"
+    tests_run = []
+
+    verdict = check_submission(source, "make", drive_counter, [], lambda rng: (CALL,), 3, lambda: tests_run.append(1))
+
+    assert (verdict.line, verdict.steps, verdict.output) == (line, ("call 1",), "waiting\n")
+    assert verdict.got == f"the loop on line {line} was still running after 0.2 seconds"
+    assert len(tests_run) == 2  # The first only loads the file.
 
 
 def test_code_that_uses_random_gets_the_same_verdict_every_time():

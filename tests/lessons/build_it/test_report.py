@@ -178,6 +178,10 @@ def test_fault_is_marked_inside_the_helper_that_made_the_call():
     ("old", "new", "line", "message"),
     [
         (ADD_POINTS, "add_points(db, job.payload", 15, "SyntaxError"),
+        (ADD_POINTS, "input()", 15, "can't read the keyboard"),
+        (ADD_POINTS, "try: input()\n        except Exception: pass", 15, "can't read the keyboard"),
+        (ADD_POINTS, "breakpoint()", 15, "there is no debugger"),
+        ("def checkout", "import sys; sys.stdin.read()\ndef checkout", 1, "can't read the keyboard"),
         (ADD_POINTS, "add_pionts(db, job.payload)", 15, "Did you mean add_points?"),
         (ADD_POINTS, "add_points(db, job.paylod)", 15, "Did you mean payload?"),
         ("order = job.payload", "pass", 15, "is in `job.payload`"),

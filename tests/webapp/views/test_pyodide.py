@@ -92,6 +92,32 @@ def test_errors_are_located_in_the_learners_code(run_jobs):
     assert [result["line"] for result in run_jobs(({}, {"source": source}) for source in sources)] == [2, 3, 1, None]
 
 
+def test_code_that_waits_for_the_keyboard_gets_a_plain_message_on_its_line(run_jobs):
+    calls = ["input('Press Enter')", "breakpoint()", "sys.stdin.read()", "list(sys.stdin)"]
+
+    results = run_jobs(({}, {"source": f"import sys\n{call}"}) for call in calls)
+
+    for result in results:
+        assert "NoKeyboardError: Code can't read the keyboard here" in result["error"]
+        assert "learner_code" not in result["error"]
+        assert result["line"] == 2
+
+
+def test_endless_loop_is_located_in_the_program_and_in_a_test(client, run_jobs):
+    files = client.get("/practice/full-jitter/files.json").json
+    checker = exercises.exercise("full-jitter").code.checker
+    # A clock that gains a second whenever it is read saves waiting for the limits.
+    hurry = "import itertools, lessons.authoring.learner_code as code; code.monotonic = itertools.count().__next__"
+    source = "def full_jitter(*args):\n    while True: pass\n"
+    jobs = [{"source": hurry}, {"source": f"{source}full_jitter()"}, {"source": source, "check": checker}]
+
+    _, program, test = run_jobs((files, job) for job in jobs)
+
+    assert (program["line"], test["line"]) == (2, 2)
+    assert "EndlessLoop: the loop on line 2 was still running" in program["error"]
+    assert "the loop on line 2 was still running" in test["verdict"]["got"]
+
+
 def test_program_that_empties_its_arguments_does_not_change_a_later_check(app, run_jobs):
     files = json.loads(app.extensions["assets"]["py/stage.json"].body)
     start = excerpts.read_source(f"build_it/versions/{ROUNDS[0].start}.py")
