@@ -1,7 +1,9 @@
-"""The "Build it" checkout, relay and worker on PostgreSQL.
+"""The shop's checkout, relay and worker on PostgreSQL.
 
-It uses the three modules next to it. Run every module's
-SCHEMA once, and open each connection as example.py does.
+It needs job_queue.py, outbox.py and idempotent_consumer.py
+in the same package. Run every module's SCHEMA once, and
+open each connection as example.py does.
+
 Call `relay` and `worker` in loops, in as many processes as
 you like, and sleep briefly whenever they have no work. If
 one raises, let the process exit and be restarted.
@@ -19,7 +21,7 @@ from psycopg.rows import dict_row
 
 from .idempotent_consumer import process_once
 from .job_queue import JobQueue
-from .outbox import QueueUnreachable, add_message, relay_batch
+from .outbox import QueueUnreachable, add_to_outbox, relay_batch
 
 Order = Mapping[str, Any]
 
@@ -51,7 +53,7 @@ ON CONFLICT (order_id) DO NOTHING
 """
 MARK_PAID = """
 UPDATE orders SET status = 'paid'
-WHERE order_id = %s AND status <> 'paid'
+WHERE order_id = %(order_id)s AND status <> 'paid'
 RETURNING order_id, customer_id, email, total_kobo
 """
 # One statement, so that two workers can't lose an update.
@@ -73,7 +75,7 @@ CONTENTION = (
 logger = logging.getLogger(__name__)
 
 
-class CardProvider(Protocol):
+class Card(Protocol):
     def charge(self, order: Order, idempotency_key: str) -> object:
         """Charge the card, unless the provider has seen the key.
 
@@ -81,7 +83,7 @@ class CardProvider(Protocol):
         """
 
 
-class MailProvider(Protocol):
+class Mailer(Protocol):
     def send_receipt(self, order: Order, idempotency_key: str) -> object:
         """Send the email, unless the provider has seen the key.
 
@@ -101,7 +103,7 @@ class AsyncProvider(TypeError):
     """The card or the mailer is async, so its call never ran."""
 
 
-def checkout(db: Connection[Any], card: CardProvider, order: Order) -> None:
+def pay(db: Connection[Any], card: Card, order: Order) -> None:
     """Save the order as unpaid, charge, and mark it as paid.
 
     Returning confirms the order. After an error, call this
@@ -112,29 +114,28 @@ def checkout(db: Connection[Any], card: CardProvider, order: Order) -> None:
     Raises InvalidOrder, and any error from `card` or `db`.
     """
     _require_idle(db)
-    fields = _parse_order(order)
-    db.execute(SAVE_AS_UNPAID, fields)  # so that every charge has a record
-    if _read_status(db, fields) == "paid":
+    save_as_unpaid(db, order)  # so that every charge has a record
+    if is_paid(db, order):
         return  # providers forget a key, often after a day
     key = f"order-{order['order_id']}-charge"
     _require_done(card.charge(order, idempotency_key=key))
-    mark_paid(db, order["order_id"])
+    record_payment(db, order)
 
 
-def mark_paid(db: Connection[Any], order_id: int) -> None:
-    """Mark an unpaid order as paid, and save its message.
+def record_payment(db: Connection[Any], order: Order) -> None:
+    """Mark an unpaid order as paid, and save its event.
 
     Call this only after a charge. It is safe to repeat.
     """
     _require_idle(db)
     with db.transaction():
-        rows = db.cursor(row_factory=dict_row)
-        if order := rows.execute(MARK_PAID, [order_id]).fetchone():
-            add_message(db, "order-paid", order)
+        if saved := mark_paid(db, order):
+            id = event_id("order-paid", saved)
+            add_to_outbox(db, "order-paid", saved, id)
 
 
 def relay(db: Connection[Any], queue: JobQueue) -> int:
-    """Publish a batch of messages, and return how many.
+    """Publish a batch of events, and return how many.
 
     Raises QueueUnreachable if the queue is down or broken,
     and psycopg.Error if `db` is.
@@ -145,14 +146,14 @@ def relay(db: Connection[Any], queue: JobQueue) -> int:
         try:
             queue.enqueue(type, payload, id)
         except BAD_DATA:
-            raise  # only these are the message's fault
+            raise  # only these are the event's fault
         except psycopg.Error as error:
             raise QueueUnreachable(str(error)) from error
 
     return relay_batch(db, publish)
 
 
-def worker(db: Connection[Any], queue: JobQueue, mailer: MailProvider) -> bool:
+def worker(db: Connection[Any], queue: JobQueue, mailer: Mailer) -> bool:
     """Handle one job. Return False if none was ready.
 
     A job that fails is retried or dead-lettered. If the fault
@@ -167,7 +168,9 @@ def worker(db: Connection[Any], queue: JobQueue, mailer: MailProvider) -> bool:
     try:
         if job.type != "order-paid":  # retry: a newer worker may know it
             raise LookupError(f"no handler for {job.type}")
-        fulfill(db, mailer, _parse_order(job.payload))
+        order = _parse_order(job.payload)
+        credit_points(db, order)
+        send_receipt(mailer, order)
     except Exception as error:
         permanent = isinstance(error, InvalidAddress | InvalidOrder)
         queue.fail(job.token, _error_text(error), permanent)
@@ -179,11 +182,56 @@ def worker(db: Connection[Any], queue: JobQueue, mailer: MailProvider) -> bool:
     return True
 
 
-def fulfill(db: Connection[Any], mailer: MailProvider, order: Order) -> None:
-    """Add the points and send the receipt. This is safe to repeat."""
-    key = f"order-{order['order_id']}"
-    process_once(db, "loyalty", key, lambda: db.execute(ADD_POINTS, order))
-    _require_done(mailer.send_receipt(order, idempotency_key=f"{key}-receipt"))
+def credit_points(db: Connection[Any], order: Order) -> None:
+    """Add a paid order's points. This is safe to repeat."""
+    id = event_id("order-paid", order)
+    process_once(db, "loyalty", id, lambda: add_points(db, order))
+
+
+def send_receipt(mailer: Mailer, order: Order) -> None:
+    """Email a paid order's receipt. This is safe to repeat."""
+    key = event_id("order-paid", order) + ":email"
+    _require_done(mailer.send_receipt(order, idempotency_key=key))
+
+
+def event_id(type: str, order: Order) -> str:
+    """Return an event's ID, such as "order-1001-paid"."""
+    what_happened = type.removeprefix("order-")
+    return f"order-{order['order_id']}-{what_happened}"
+
+
+def save_as_unpaid(db: Connection[Any], order: Order) -> None:
+    """Save an order, unless it is already saved.
+
+    Raises InvalidOrder if a field is missing or wrong.
+    """
+    db.execute(SAVE_AS_UNPAID, _parse_order(order))
+
+
+def is_paid(db: Connection[Any], order: Order) -> bool:
+    """Return whether a saved order is marked as paid.
+
+    Raises InvalidOrder if a different order has this ID.
+    """
+    fields = _parse_order(order)
+    [saved] = db.cursor(row_factory=dict_row).execute(FIND_ORDER, fields)
+    if any(saved[name] != value for name, value in fields.items()):
+        raise InvalidOrder(f"order_id {order['order_id']} belongs to another order")
+    return bool(saved["status"] == "paid")
+
+
+def mark_paid(db: Connection[Any], order: Order) -> Order | None:
+    """Mark an unpaid order as paid, and return it as saved.
+
+    Return None if there is no such unpaid order.
+    """
+    rows = db.cursor(row_factory=dict_row)
+    return rows.execute(MARK_PAID, order).fetchone()
+
+
+def add_points(db: Connection[Any], order: Order) -> None:
+    """Add one point for every full 100 naira of an order."""
+    db.execute(ADD_POINTS, order)
 
 
 def _error_text(error: Exception) -> str:
@@ -198,14 +246,6 @@ def _would_fail_every_job(error: Exception) -> bool:
     if isinstance(error, BAD_DATA + CONTENTION):
         return False
     return isinstance(error, psycopg.Error | AsyncProvider)
-
-
-def _read_status(db: Connection[Any], order: Order) -> str:
-    """Raises InvalidOrder if a different order has this ID."""
-    [saved] = db.cursor(row_factory=dict_row).execute(FIND_ORDER, order)
-    if any(saved[name] != value for name, value in order.items()):
-        raise InvalidOrder(f"order_id {order['order_id']} belongs to another order")
-    return str(saved["status"])
 
 
 def _parse_order(data: object) -> Order:

@@ -46,7 +46,7 @@ def create_tables(db: psycopg.Connection[Any]) -> None:
     print("Created the tables")
 
 
-def pay(db: psycopg.Connection[Any], order_id: int) -> None:
+def click_pay(db: psycopg.Connection[Any], order_id: int) -> None:
     """Do what your request handler does when a customer clicks Pay."""
     order = {
         "order_id": order_id,
@@ -54,7 +54,7 @@ def pay(db: psycopg.Connection[Any], order_id: int) -> None:
         "email": "ada@example.com",
         "total_kobo": 2_042_500,
     }
-    checkout.checkout(db, PrintingProvider(), order)
+    checkout.pay(db, PrintingProvider(), order)
     print(f"Confirmed order {order_id}")
 
 
@@ -95,7 +95,7 @@ def main() -> None:
         if args.command == "setup":
             create_tables(db)
         elif args.command == "pay":
-            pay(db, args.order_id)
+            click_pay(db, args.order_id)
         else:
             work(db)
 

@@ -12,6 +12,7 @@ from psycopg.types.json import Jsonb
 SCHEMA = """
 CREATE TABLE outbox (
     id         bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+    event_id   text NOT NULL UNIQUE,
     type       text NOT NULL,
     payload    jsonb NOT NULL,
     try_at     timestamptz NOT NULL DEFAULT now(),
@@ -24,28 +25,35 @@ CREATE INDEX outbox_unsent ON outbox (id) WHERE sent_at IS NULL AND NOT parked;
 """
 
 Publish = Callable[[str, dict[str, Any], str], object]
-"""Takes a message's type, payload and ID, like a queue's `enqueue`. It must return only
-once the queue has accepted the message, and raise otherwise.
-
-An ID is unique only within this table. If several outboxes feed one queue or consumer,
-add a prefix for each, or their messages will be dropped as duplicates."""
+"""Takes an event's type, payload and ID, like a queue's `enqueue`. It must return only
+once the queue has accepted the event, and raise otherwise."""
 
 
 class QueueUnreachable(ConnectionError):
-    """Raise this from `publish` if the queue is down. No message loses an attempt."""
+    """Raise this from `publish` if the queue is down. No event loses an attempt."""
 
 
 class _Row(NamedTuple):
     id: int
+    event_id: str
     type: str
     payload: str  # JSON
 
 
-def add_message(db: Connection[Any], type: str, payload: Mapping[str, Any]) -> int:
-    """Save a message and return its row ID. Call this inside your own transaction."""
+def add_to_outbox(
+    db: Connection[Any], type: str, payload: Mapping[str, Any], event_id: str
+) -> int:
+    """Save an event and return its row ID. Call this inside your own transaction.
+
+    Build `event_id` from what happened, as in "order-1001-paid". It becomes the job's
+    ID. If several outboxes feed one queue or consumer, their IDs must differ too, or
+    their events will be dropped as duplicates.
+
+    Raises psycopg.IntegrityError if this outbox already has an event with that ID.
+    """
     [(id,)] = db.cursor(row_factory=tuple_row).execute(
-        "INSERT INTO outbox (type, payload) VALUES (%s, %s) RETURNING id",
-        (type, Jsonb(dict(payload))),
+        "INSERT INTO outbox (event_id, type, payload) VALUES (%s, %s, %s) RETURNING id",
+        (event_id, type, Jsonb(dict(payload))),
     )
     return int(id)
 
@@ -53,20 +61,20 @@ def add_message(db: Connection[Any], type: str, payload: Mapping[str, Any]) -> i
 def relay_batch(
     db: Connection[Any], publish: Publish, batch_size: int = 100, max_attempts: int = 25
 ) -> int:
-    """Publish up to `batch_size` unsent messages and return how many succeeded.
+    """Publish up to `batch_size` unsent events and return how many succeeded.
 
-    Each message has its own transaction. If the relay is interrupted, only the message
+    Each event has its own transaction. If the relay is interrupted, only the event
     that it was publishing is repeated, under the same ID, so consumers must still be
     idempotent.
 
-    A message that `publish` rejects is retried with backoff, by default for 13 hours,
-    and then parked. The others carry on, so messages can be published out of order.
+    An event that `publish` rejects is retried with backoff, by default for 13 hours,
+    and then parked. The others carry on, so events can be published out of order.
 
     A connection error from `publish` ends the batch and is raised again. It counts
-    against the message, which may have caused it, unless it is QueueUnreachable.
+    against the event, which may have caused it, unless it is QueueUnreachable.
     Raises ValueError without autocommit.
 
-    A failure is only counted if the relay and its connection survive it. A message that
+    A failure is only counted if the relay and its connection survive it. An event that
     kills the relay, or whose publish outlasts `idle_in_transaction_session_timeout`, is
     never parked, and blocks the rows behind it. Give `publish` a timeout shorter than
     the idle timeout, and alert when the oldest unsent row is long past its `try_at`. To
@@ -86,7 +94,7 @@ def relay_batch(
             else:
                 _record_failure(db, row.id, error, max_attempts)
         if isinstance(error, ConnectionError | OperationalError):
-            raise error  # the next message would probably fail in the same way
+            raise error  # the next event would probably fail in the same way
     return sent
 
 
@@ -111,7 +119,7 @@ def _require_autocommit(db: Connection[Any]) -> None:
 def _lock_next_row(db: Connection[Any]) -> _Row | None:
     # Other relays skip this row until the transaction ends.
     query = """
-        SELECT id, type, payload::text FROM outbox
+        SELECT id, event_id, type, payload::text FROM outbox
         WHERE sent_at IS NULL AND NOT parked AND try_at <= now()
         ORDER BY id LIMIT 1
         FOR UPDATE SKIP LOCKED
@@ -120,11 +128,11 @@ def _lock_next_row(db: Connection[Any]) -> _Row | None:
 
 
 def _try_publish(db: Connection[Any], publish: Publish, row: _Row) -> Exception | None:
-    """Publish a message. Return None, or the error to count against the message."""
+    """Publish an event. Return None, or the error to count against the event."""
     try:
         payload = json.loads(row.payload)  # here, so that it can fail only this row
         with db.transaction():  # a savepoint, in case `publish` uses `db` too
-            result = publish(row.type, payload, f"outbox-{row.id}")
+            result = publish(row.type, payload, row.event_id)
             if isinstance(result, Awaitable | Generator | AsyncGenerator):  # never ran
                 raise TypeError("publish must not be async or a generator")
             if db.info.transaction_status == TransactionStatus.INERROR:

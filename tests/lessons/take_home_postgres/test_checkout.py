@@ -87,9 +87,9 @@ def test_paying_again_after_a_timeout_charges_once_and_saves_one_order(db, fault
     card = Provider(**{fault: [TimeoutError()]})
 
     with pytest.raises(TimeoutError):
-        shop.checkout(db, card, ORDER)
+        shop.pay(db, card, ORDER)
     assert (column(db, "SELECT status FROM orders"), column(db, "SELECT id FROM outbox")) == (["unpaid"], [])
-    shop.checkout(db, card, ORDER)
+    shop.pay(db, card, ORDER)
 
     assert list(card.done) == ["order-1001-charge"]
     assert column(db, "SELECT payload FROM outbox") == [ORDER]
@@ -97,28 +97,28 @@ def test_paying_again_after_a_timeout_charges_once_and_saves_one_order(db, fault
 
 def test_order_that_was_charged_and_abandoned_can_be_finished_once(db):
     with pytest.raises(TimeoutError):
-        shop.checkout(db, Provider(after=[TimeoutError()]), ORDER)
+        shop.pay(db, Provider(after=[TimeoutError()]), ORDER)
 
     for _ in range(2):
-        shop.mark_paid(db, ORDER["order_id"])
+        shop.record_payment(db, ORDER)
 
     assert (column(db, "SELECT status FROM orders"), column(db, "SELECT payload FROM outbox")) == (["paid"], [ORDER])
 
 
 def test_paying_for_one_order_leaves_another_unpaid(db):
     with pytest.raises(TimeoutError):
-        shop.checkout(db, Provider(before=[TimeoutError()]), ORDER)
+        shop.pay(db, Provider(before=[TimeoutError()]), ORDER)
 
-    shop.checkout(db, Provider(), ORDER | {"order_id": 1002})
+    shop.pay(db, Provider(), ORDER | {"order_id": 1002})
 
     assert column(db, "SELECT status FROM orders ORDER BY order_id") == ["unpaid", "paid"]
 
 
-def test_order_stays_unpaid_if_its_message_cannot_be_saved(db):
+def test_order_stays_unpaid_if_its_event_cannot_be_saved(db):
     db.execute("ALTER TABLE outbox ADD CHECK (false)")
 
     with pytest.raises(psycopg.IntegrityError):
-        shop.checkout(db, Provider(), ORDER)
+        shop.pay(db, Provider(), ORDER)
 
     assert column(db, "SELECT status FROM orders") == ["unpaid"]
 
@@ -127,15 +127,15 @@ def test_paying_for_a_paid_order_does_not_rely_on_the_provider_to_remember_the_k
     card = Provider()
 
     for _ in range(2):
-        shop.checkout(db, card, ORDER)
+        shop.pay(db, card, ORDER)
 
     assert card.done.total() == 1
 
 
-def test_click_that_is_overtaken_by_another_adds_no_second_message(db, connect):
-    card = Provider(after=[lambda: shop.checkout(connect(), card, ORDER)])
+def test_click_that_is_overtaken_by_another_adds_no_second_event(db, connect):
+    card = Provider(after=[lambda: shop.pay(connect(), card, ORDER)])
 
-    shop.checkout(db, card, ORDER)
+    shop.pay(db, card, ORDER)
 
     assert (len(card.done), column(db, "SELECT payload FROM outbox")) == (1, [ORDER])
 
@@ -146,9 +146,9 @@ def test_different_order_with_the_same_id_is_not_charged_or_confirmed(db, connec
 
     def place_the_other_order():
         with pytest.raises(shop.InvalidOrder, match="another order"):
-            shop.checkout(connect(), other_card, ORDER | {"total_kobo": 100})
+            shop.pay(connect(), other_card, ORDER | {"total_kobo": 100})
 
-    shop.checkout(db, Provider(before=[place_the_other_order] if at_the_same_time else []), ORDER)
+    shop.pay(db, Provider(before=[place_the_other_order] if at_the_same_time else []), ORDER)
     place_the_other_order()
 
     assert (list(other_card.done), column(db, "SELECT payload FROM outbox")) == ([], [ORDER])
@@ -169,7 +169,7 @@ def test_order_that_cannot_be_saved_is_not_charged(db, change):
     card = Provider()
 
     with pytest.raises(shop.InvalidOrder, match=next(iter(change))):
-        shop.checkout(db, card, ORDER | change)
+        shop.pay(db, card, ORDER | change)
 
     assert not card.done
 
@@ -179,7 +179,7 @@ def test_extra_fields_reach_the_card_provider_but_are_not_stored(db):
         def charge(self, order, idempotency_key):
             assert order["payment_method"]
 
-    shop.checkout(db, Card(), ORDER | {"payment_method": object()})
+    shop.pay(db, Card(), ORDER | {"payment_method": object()})
 
     assert column(db, "SELECT payload FROM outbox") == [ORDER]
 
@@ -187,7 +187,7 @@ def test_extra_fields_reach_the_card_provider_but_are_not_stored(db):
 @NEVER_AWAITED
 def test_order_that_an_async_card_never_charged_is_not_confirmed(db):
     with pytest.raises(TypeError, match="async"):
-        shop.checkout(db, AsyncProvider(), ORDER)
+        shop.pay(db, AsyncProvider(), ORDER)
 
     assert column(db, "SELECT status FROM orders") == ["unpaid"]
 
@@ -199,11 +199,11 @@ def test_connection_that_may_never_commit_is_refused_before_any_work(db, queue, 
     if autocommit:
         unsafe.execute("BEGIN")
     queue.enqueue("order-paid", ORDER)
-    outbox.add_message(db, "order-paid", ORDER)
+    outbox.add_to_outbox(db, "order-paid", ORDER, "order-1001-paid")
 
     for action in [
-        lambda: shop.checkout(unsafe, card, ORDER),
-        lambda: shop.mark_paid(unsafe, 1001),
+        lambda: shop.pay(unsafe, card, ORDER),
+        lambda: shop.record_payment(unsafe, ORDER),
         lambda: shop.relay(unsafe, queue),
         lambda: shop.relay(db, job_queue.JobQueue(unsafe)),
         lambda: shop.worker(unsafe, queue, Provider()),
@@ -220,8 +220,8 @@ def test_connection_that_may_never_commit_is_refused_before_any_work(db, queue, 
 
 
 @pytest.mark.parametrize("breakage", ["closed", "SET default_transaction_read_only = on", "DROP TABLE jobs"])
-def test_relay_raises_and_blames_no_message_when_the_queue_is_broken(db, queue, breakage):
-    outbox.add_message(db, "order-paid", ORDER)
+def test_relay_raises_and_blames_no_event_when_the_queue_is_broken(db, queue, breakage):
+    outbox.add_to_outbox(db, "order-paid", ORDER, "order-1001-paid")
     if breakage == "closed":
         queue.db.close()
     else:
@@ -233,10 +233,10 @@ def test_relay_raises_and_blames_no_message_when_the_queue_is_broken(db, queue, 
     assert column(db, "SELECT failures FROM outbox") == [0]
 
 
-def test_relay_passes_a_message_that_the_queue_refuses(db, queue):
+def test_relay_passes_an_event_that_the_queue_refuses(db, queue):
     db.execute("ALTER TABLE jobs ADD CHECK (type <> 'refused')")
     for type in ("refused", "order-paid"):
-        outbox.add_message(db, type, ORDER)
+        outbox.add_to_outbox(db, type, ORDER, shop.event_id(type, ORDER))
 
     assert shop.relay(db, queue) == 1
 
@@ -246,7 +246,7 @@ def test_relay_passes_a_message_that_the_queue_refuses(db, queue):
 
 def test_points_and_receipt_happen_once_despite_a_timeout_and_a_second_publication(db, queue):
     mailer = Provider(after=[TimeoutError()])
-    shop.checkout(db, Provider(), ORDER)
+    shop.pay(db, Provider(), ORDER)
 
     for _ in range(2):
         assert shop.relay(db, queue) == 1
@@ -255,13 +255,28 @@ def test_points_and_receipt_happen_once_despite_a_timeout_and_a_second_publicati
         db.execute("UPDATE outbox SET sent_at = NULL")  # as if the relay had crashed before it committed
 
     assert column(db, "SELECT points FROM loyalty") == [204]
-    assert mailer.done == {"order-1001-receipt": 3}
+    assert mailer.done == {"order-1001-paid:email": 3}
     assert queue.pending == 0
+
+
+def test_every_id_is_built_from_the_order(db, queue):
+    mailer = Provider()
+    shop.pay(db, Provider(), ORDER)
+    shop.relay(db, queue)
+    assert column(db, "SELECT event_id FROM outbox") == ["order-1001-paid"]
+    assert column(db, "SELECT id FROM jobs") == ["order-1001-paid"]
+    queue.enqueue("order-paid", ORDER, "a copy that was enqueued by hand")
+
+    while shop.worker(db, queue, mailer):
+        pass
+
+    assert mailer.done == {"order-1001-paid:email": 2}
+    assert column(db, "SELECT message_id FROM processed_messages") == ["order-1001-paid:loyalty"]
 
 
 def test_each_order_adds_a_point_for_every_full_hundred_naira(db, queue):
     for order_id, total_kobo in enumerate([2_042_500, 10_000, 19_999, 0]):
-        shop.checkout(db, Provider(), ORDER | {"order_id": order_id, "total_kobo": total_kobo})
+        shop.pay(db, Provider(), ORDER | {"order_id": order_id, "total_kobo": total_kobo})
 
     assert shop.relay(db, queue) == 4
     while shop.worker(db, queue, Provider()):
@@ -282,7 +297,7 @@ def test_receipt_outlasts_a_mail_outage_of_six_hours(db, queue):
         for run_at in column(db, "SELECT run_at FROM jobs"):
             wait(queue, seconds=(run_at - queue.clock()).total_seconds())
 
-    assert (list(mailer.done), queue.dead) == (["order-1001-receipt"], [])
+    assert (list(mailer.done), queue.dead) == (["order-1001-paid:email"], [])
 
 
 def test_invalid_address_is_dead_lettered_at_once_and_still_earns_its_points(db, queue):
@@ -313,7 +328,7 @@ def test_worker_records_an_error_that_cannot_be_printed(db, queue, unprintable_e
 
 def test_job_of_another_type_earns_nothing_and_waits_for_a_worker_that_knows_it(db, queue, caplog):
     mailer = Provider()
-    outbox.add_message(db, "order-cancelled", ORDER)
+    outbox.add_to_outbox(db, "order-cancelled", ORDER, "order-1001-cancelled")
     shop.relay(db, queue)
 
     shop.worker(db, queue, mailer)

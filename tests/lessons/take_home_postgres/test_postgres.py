@@ -296,7 +296,7 @@ def test_any_error_text_can_be_saved(queue, db, permanent):
 def test_error_text_can_be_saved_in_a_database_that_does_not_use_utf8(queue, db):
     db.execute("SET client_encoding = 'LATIN1'")  # A connection to a LATIN1 database starts with this.
     queue.enqueue("send-receipt", {})
-    outbox.add_message(db, "send-receipt", {})
+    outbox.add_to_outbox(db, "order-paid", {}, "order-1-paid")
 
     def publish(*message):
         raise ValueError("café: ₦5")
@@ -325,7 +325,7 @@ def test_without_autocommit_a_producer_works_and_everything_else_refuses(db, con
     manual = connect(autocommit=False)
     queue = job_queue.JobQueue(manual)
     queue.enqueue("send-receipt", {})
-    outbox.add_message(manual, "send-receipt", {})
+    outbox.add_to_outbox(manual, "order-paid", {}, "order-1-paid")
     assert job_queue.JobQueue(db).pending == 0
     manual.commit()
     job = job_queue.JobQueue(db).claim()
@@ -374,24 +374,31 @@ def test_claim_skips_a_job_that_another_worker_is_claiming(db, connect):
         assert [worker_a.claim().id, worker_b.claim().id, worker_b.claim()] == ["first", "second", None]
 
 
-def test_outbox_message_rolls_back_with_the_callers_transaction(db, queue):
+def test_outbox_event_rolls_back_with_the_callers_transaction(db, queue):
     with db.transaction(force_rollback=True):
-        outbox.add_message(db, "send-receipt", {"order_id": 1})
+        outbox.add_to_outbox(db, "order-paid", {"order_id": 1}, "order-1-paid")
 
     assert outbox.relay_batch(db, queue.enqueue) == 0
 
 
-def test_relay_publishes_the_type_the_payload_and_a_stable_id(db):
+def test_relay_publishes_the_type_the_payload_and_the_events_id(db):
     published = []
-    row_id = outbox.add_message(db, "send-receipt", {"order_id": 1001})
+    outbox.add_to_outbox(db, "order-paid", {"order_id": 1001}, "order-1001-paid")
 
     assert outbox.relay_batch(db, lambda *message: published.append(message)) == 1
-    assert published == [("send-receipt", {"order_id": 1001}, f"outbox-{row_id}")]
+    assert published == [("order-paid", {"order_id": 1001}, "order-1001-paid")]
+
+
+def test_second_event_with_the_same_id_is_refused_rather_than_dropped_as_a_duplicate(db):
+    outbox.add_to_outbox(db, "order-shipped", {"parcel": 1}, "order-1001-shipped")
+
+    with pytest.raises(psycopg.IntegrityError, match="order-1001-shipped"):
+        outbox.add_to_outbox(db, "order-shipped", {"parcel": 2}, "order-1001-shipped")
 
 
 def test_rejected_row_backs_off_and_is_parked_while_the_rows_behind_it_are_sent(db):
-    bad_id = outbox.add_message(db, "bad", {})
-    outbox.add_message(db, "good", {})
+    bad_id = outbox.add_to_outbox(db, "bad", {}, "event-1")
+    outbox.add_to_outbox(db, "good", {}, "event-2")
     tried = []
     delays = []
 
@@ -418,8 +425,8 @@ def test_rejected_row_backs_off_and_is_parked_while_the_rows_behind_it_are_sent(
 
 
 def test_error_that_cannot_be_printed_fails_only_its_own_row(db, unprintable_error):
-    outbox.add_message(db, "bad", {})
-    outbox.add_message(db, "good", {})
+    outbox.add_to_outbox(db, "bad", {}, "event-1")
+    outbox.add_to_outbox(db, "good", {}, "event-2")
 
     def publish(type, payload, id):
         if type == "bad":
@@ -430,7 +437,7 @@ def test_error_that_cannot_be_printed_fails_only_its_own_row(db, unprintable_err
 
 
 def test_retry_delay_counts_from_the_failure_and_not_from_the_start_of_a_slow_publish(db):
-    outbox.add_message(db, "send-receipt", {})
+    outbox.add_to_outbox(db, "order-paid", {}, "order-1-paid")
     failed_at = []
 
     def publish(type, payload, id):
@@ -446,7 +453,7 @@ def test_requeued_row_is_published_at_once_and_ahead_of_newer_rows(db):
     db.execute("DROP INDEX outbox_unsent")  # It would supply the order even if the query didn't ask for one.
     published = []
     for type in ("requeued", "still parked", "newer"):
-        outbox.add_message(db, type, {})
+        outbox.add_to_outbox(db, type, {}, event_id=type)
     db.execute("UPDATE outbox SET parked = true, try_at = now() + interval '1 hour' WHERE id < 3")
 
     assert outbox.requeue(db, 1)
@@ -458,7 +465,7 @@ def test_requeued_row_is_published_at_once_and_ahead_of_newer_rows(db):
 @pytest.mark.parametrize("swallowed", [False, True])
 def test_database_error_in_publish_fails_only_that_row(db, swallowed):
     for divisor in (0, 1):
-        outbox.add_message(db, "divide", {"by": divisor})
+        outbox.add_to_outbox(db, "divide", {"by": divisor}, f"divide-by-{divisor}")
 
     def publish(type, payload, id):
         with suppress(Exception) if swallowed else nullcontext():
@@ -470,7 +477,7 @@ def test_database_error_in_publish_fails_only_that_row(db, swallowed):
 
 @pytest.mark.parametrize("payload", ['{"roll_back": true}', '{"too_long_for_python": 1e5000}'])
 def test_row_that_is_rolled_back_or_unreadable_counts_as_a_failure(db, payload):
-    db.execute("INSERT INTO outbox (type, payload) VALUES ('bad', %s), ('good', '{}')", (payload,))
+    db.execute("INSERT INTO outbox (event_id, type, payload) VALUES ('a', 'bad', %s), ('b', 'good', '{}')", (payload,))
 
     def publish(type, payload, id):
         if payload.get("roll_back"):
@@ -481,7 +488,7 @@ def test_row_that_is_rolled_back_or_unreadable_counts_as_a_failure(db, payload):
 
 
 def test_function_that_would_never_run_is_refused(db, unstarted):
-    outbox.add_message(db, "send-receipt", {})
+    outbox.add_to_outbox(db, "order-paid", {}, "order-1-paid")
 
     assert outbox.relay_batch(db, lambda *message: unstarted) == 0
     with pytest.raises(TypeError, match="async"):
@@ -492,7 +499,7 @@ def test_function_that_would_never_run_is_refused(db, unstarted):
 
 
 def test_rejected_row_is_retried_for_hours_by_default(db):
-    outbox.add_message(db, "send-receipt", {})
+    outbox.add_to_outbox(db, "order-paid", {}, "order-1-paid")
     delays = []
 
     while column(db, "SELECT NOT parked FROM outbox") == [True]:
@@ -504,21 +511,21 @@ def test_rejected_row_is_retried_for_hours_by_default(db):
 
 
 def test_second_relay_skips_the_row_that_the_first_is_publishing(db, connect):
-    for order_id in range(3):
-        outbox.add_message(db, "send-receipt", {"order_id": order_id})
+    for number in (1, 2, 3):
+        outbox.add_to_outbox(db, "order-paid", {}, f"event-{number}")
     by_second = []
 
     def publish_slowly(*message):
         outbox.relay_batch(connect(), lambda *message: by_second.append(message[2]))
 
     assert outbox.relay_batch(db, publish_slowly) == 1
-    assert by_second == ["outbox-2", "outbox-3"]
+    assert by_second == ["event-2", "event-3"]
 
 
 @pytest.mark.parametrize("interruption", ["outage", "Ctrl-C", "SIGTERM handler", "lost database connection"])
 def test_interrupted_relay_remembers_what_it_has_sent_and_what_was_rejected(db, connect, interruption):
-    for type in ("good", "bad", "good", "interrupted", "good"):
-        outbox.add_message(db, type, {})
+    for number, type in enumerate(["good", "bad", "good", "interrupted", "good"], start=1):
+        outbox.add_to_outbox(db, type, {}, f"event-{number}")
     relay_db = connect()
     published = []
     errors = {"outage": outbox.QueueUnreachable, "Ctrl-C": KeyboardInterrupt, "SIGTERM handler": SystemExit}
@@ -537,13 +544,13 @@ def test_interrupted_relay_remembers_what_it_has_sent_and_what_was_rejected(db, 
     assert column(db, "SELECT failures FROM outbox ORDER BY id") == [0, 1, 0, 0, 0]
     outbox.relay_batch(db, publish)
 
-    assert published == ["outbox-1", "outbox-3", "outbox-4", "outbox-4", "outbox-5"]
+    assert published == ["event-1", "event-3", "event-4", "event-4", "event-5"]
 
 
 @pytest.mark.parametrize("publisher", ["socket", "psycopg"])
-def test_connection_error_ends_the_batch_and_its_message_does_not_block_the_others(db, connect, publisher):
-    for _ in range(3):
-        outbox.add_message(db, "send-receipt", {})
+def test_connection_error_ends_the_batch_and_its_event_does_not_block_the_others(db, connect, publisher):
+    for number in (1, 2, 3):
+        outbox.add_to_outbox(db, "order-paid", {}, f"event-{number}")
     queue = job_queue.JobQueue(connect())
     queue.db.close()
 
@@ -578,7 +585,7 @@ def test_message_can_be_processed_again_after_its_handler_fails(db):
     assert consumer.process_once(db, "loyalty", "order-1-paid", lambda: None)
 
 
-def test_each_consumer_processes_a_message_once(db):
+def test_each_consumer_processes_an_event_once(db):
     deliveries = ["loyalty", "receipts", "loyalty", "receipts"]
 
     assert [consumer.process_once(db, name, "order-1-paid", print) for name in deliveries] == [True, True, False, False]
