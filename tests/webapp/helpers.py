@@ -6,8 +6,15 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from tests.markup import parse_html
+from webapp.db.cookies import scope_cookie_name
 from webapp.runs import workers
 from webapp.stage.templating import data_root
+
+
+def cookie_name(client, name):
+    """Return the full name of a cookie that belongs to the database of the client's application."""
+    with client.application.app_context():
+        return scope_cookie_name(name)
 
 
 def abandon_while_waiting(app, monkeypatch, url):

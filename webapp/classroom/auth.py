@@ -12,6 +12,8 @@ from flask import Flask, after_this_request, current_app, request
 from werkzeug import Response
 
 from webapp.classroom.repository.rooms import Room
+from webapp.db import DatabaseUnavailable
+from webapp.db.cookies import read_scoped_cookie, scope_cookie_name
 from webapp.db.extension import get_database
 from webapp.http.security import is_local_request
 from webapp.http.urls import link
@@ -25,6 +27,9 @@ STUDENT_COOKIE = "student"
 # A pass proves, without a database query, that the browser belongs to a room. It grants no access. It only gives the
 # browser's requests a waiting line of their own (see `webapp.http.limits`).
 PASS_COOKIE = "class_pass"
+# These have the same name for every database, because another server can't spoil them: a student's token is never
+# replaced, and a pass is issued again with the next page. Templates and nginx.conf refer to them by name.
+UNSCOPED_COOKIES = (STUDENT_COOKIE, PASS_COOKIE)
 
 SIGN_IN_LIFETIME_S = 12 * 3600  # Using the site doesn't extend a sign-in. The instructor must sign in again.
 SIGN_IN_GRACE_S = 4 * 3600  # An expired sign-in can still finish its own classes, but can't start any.
@@ -69,7 +74,7 @@ def is_class_laptop(grace_s: int = 0) -> bool:
 
     A local request isn't enough, because it may come from a proxy, a forwarded port or another user's account.
     """
-    proof = request.cookies.get(LAPTOP_COOKIE, "")
+    proof = _read_cookie(LAPTOP_COOKIE)
     if not (proof and current_app.config["CLASS"] and is_local_request()):
         return False
     expires_at, _, _signature = proof.partition(".")
@@ -129,7 +134,7 @@ def issue_pass(room: Room, student: str | None = None) -> None:
         name = "instructor"
         path = "/teach"
     class_pass = _sign_pass(room.id, room.invite, name)
-    if request.cookies.get(PASS_COOKIE) != class_pass:
+    if _read_cookie(PASS_COOKIE) != class_pass:
         set_cookie(PASS_COOKIE, class_pass, path)
 
 
@@ -137,7 +142,7 @@ def identify_member() -> str:
     """Return a name for the joined student or the instructor who sent this request, or "" for anyone else."""
     if request.blueprint not in ("student", "instructor", "plans"):
         return ""  # Other responses may be shared between viewers, so they never read a cookie.
-    class_pass = request.cookies.get(PASS_COOKIE, "")
+    class_pass = _read_cookie(PASS_COOKIE)
     room_id = (request.view_args or {}).get("room_id", "")
     if class_pass and _is_valid_pass(class_pass, room_id):
         return class_pass
@@ -148,7 +153,7 @@ def identify_member() -> str:
 
 def is_paired(room: Room) -> bool:
     """Return whether this browser has been given a room's remote token."""
-    return _is_remote_token(room, request.cookies.get(REMOTE_COOKIE, ""))
+    return _is_remote_token(room, _read_cookie(REMOTE_COOKIE))
 
 
 def derive_remote_token(room: Room) -> str:
@@ -170,12 +175,12 @@ def pair_remote(room: Room, token: str) -> bool:
 
 def read_identity(cookie: str) -> str:
     """Return the hash of this browser's token. Without the cookie, the result matches no stored hash."""
-    return hash_token(request.cookies.get(cookie, ""))
+    return hash_token(_read_cookie(cookie))
 
 
 def ensure_identity(cookie: str, lifetime_s: int = CLASS_LIFETIME_S, *, replace: bool = False) -> str:
     """Return the hash of this browser's token. It gets a new token if it has none, or if `replace` is set."""
-    token = request.cookies.get(cookie)
+    token = _read_cookie(cookie)
     if replace or not token:
         token = secrets.token_urlsafe(24)
     set_cookie(cookie, token, lifetime_s=lifetime_s)
@@ -189,12 +194,23 @@ def hash_token(token: str) -> str:
 
 def set_cookie(name: str, value: str, path: str = "/", lifetime_s: int = CLASS_LIFETIME_S) -> None:
     """Set a cookie on the response to the current request. `path` excludes the application's prefix."""
+    if name not in UNSCOPED_COOKIES:
+        name = scope_cookie_name(name)
 
     @after_this_request
     def add_cookie(response: Response) -> Response:
         secure = request.is_secure or request.headers.get("Origin", "").startswith("https:")
         response.set_cookie(name, value, lifetime_s, path=link(path), httponly=True, samesite="Lax", secure=secure)
         return response
+
+
+def _read_cookie(name: str) -> str:
+    if name in UNSCOPED_COOKIES:
+        return request.cookies.get(name, "")
+    try:
+        return read_scoped_cookie(name)
+    except DatabaseUnavailable:  # Nobody is signed in then, but the built-in plans can still be presented.
+        return ""
 
 
 def _is_remote_token(room: Room, token: str) -> bool:
@@ -235,7 +251,7 @@ def _derive_laptop_proof(expires_at: str) -> str:
 
 
 def _is_signed_in(grace_s: int = 0) -> bool:
-    proof = request.cookies.get(SIGN_IN_COOKIE, "")
+    proof = _read_cookie(SIGN_IN_COOKIE)
     expires_at, _, signature = proof.partition(".")
     if not signature or not current_app.config["INSTRUCTOR_KEY"]:
         return False

@@ -1,5 +1,6 @@
 """The interface that the SQLite and PostgreSQL adapters share."""
 
+import hmac
 import logging
 import secrets
 import time
@@ -13,6 +14,7 @@ Row = tuple[Any, ...]
 # `is_available` writes this many bytes as a test. That's more than a typical write, so it notices a full disk first.
 PROBE_BYTES = 32_000
 PROBE_INTERVAL_S = 1.0
+KEY_BYTES = 32
 
 log = logging.getLogger(__name__)
 
@@ -85,6 +87,7 @@ class Database(ABC):
         self._outage_logged = False
         self._next_probe_at = 0.0
         self._secret_key: bytes | None = None
+        self._public_id: str | None = None
 
     @contextmanager
     def transaction(self, *, write: bool = False) -> Iterator[Connection]:
@@ -130,19 +133,35 @@ class Database(ABC):
         If the database is unavailable at the first call, this process keeps a random key of its own instead.
         """
         if self._secret_key is None:
-            key = secrets.token_bytes(32)
             try:
-                with self.transaction(write=True) as connection:
-                    connection.execute(
-                        "INSERT INTO secrets (name, value) VALUES ('signing_key', ?) ON CONFLICT (name) DO NOTHING",
-                        (key,),
-                    )
-                    (key,) = connection.execute("SELECT value FROM secrets WHERE name = 'signing_key'").fetchone()
+                key = self._load_key()
             except DatabaseUnavailable:
                 log.warning("Using a temporary signing key until this process restarts.")
+                key = secrets.token_bytes(KEY_BYTES)
             if self._secret_key is None:  # Another request may have set it while this one waited for the database.
                 self._secret_key = key
         return self._secret_key
+
+    def public_id(self) -> str:
+        """Return eight hex digits that tell this database from others. Raises DatabaseUnavailable until it succeeds."""
+        if self._public_id is None:
+            # This doesn't use `secret_key`, because a temporary key would give an ID that no other process has.
+            self._public_id = hmac.new(self._load_key(), b"database id", "sha256").hexdigest()[:8]
+        return self._public_id
+
+    def _load_key(self) -> bytes:
+        """Return the stored signing key, and create it if there is none. Raises DatabaseUnavailable."""
+        select = "SELECT value FROM secrets WHERE name = 'signing_key'"
+        with self.transaction() as connection:
+            row = connection.execute(select).fetchone()
+        if row is None:
+            with self.transaction(write=True) as connection:
+                connection.execute(
+                    "INSERT INTO secrets (name, value) VALUES ('signing_key', ?) ON CONFLICT (name) DO NOTHING",
+                    (secrets.token_bytes(KEY_BYTES),),
+                )
+                row = connection.execute(select).fetchone()
+        return bytes(row[0])
 
     @abstractmethod
     def watch_changes(self) -> Generator[frozenset[str] | None, None, None]:

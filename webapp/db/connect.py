@@ -38,6 +38,7 @@ def _open_postgres(url: str) -> Database:
     try:
         database.connect()
         database.secret_key()  # Load it now, so that a later outage can't leave this instance with a key of its own.
+        database.public_id()
     except DatabaseUnavailable as error:
         raise DatabaseConfigError(f"cannot use the database {database}: {error}") from None
     finally:

@@ -25,7 +25,7 @@ def copy_database(source: Database, target: Database) -> dict[str, int]:
     with source.transaction() as reader, target.transaction(write=True) as writer:
         writer.lock("copy")
         tables = _tables_in_dependency_order(reader)
-        # The target already has a signing key of its own. Replace it with the source's, so that signed URLs stay valid.
+        # Replace the target's own signing key with the source's, so that signed URLs and cookies stay valid.
         writer.execute("DELETE FROM secrets")
         for table in tables:
             if writer.execute(f'SELECT 1 FROM "{table}" LIMIT 1').fetchone():

@@ -7,6 +7,7 @@ from typing import TypeVar
 from flask import Response, after_this_request, request
 from werkzeug.exceptions import TooManyRequests
 
+from webapp.db.cookies import read_scoped_cookie, scope_cookie_name
 from webapp.db.extension import get_database
 from webapp.db.rate_limit import SharedRateLimit
 from webapp.http.rate_limit import client_network
@@ -22,9 +23,9 @@ NEW_LEARNERS = SharedRateLimit("new learners", period_s=3600, per_client=2_000, 
 T = TypeVar("T")
 
 
-def token() -> str | None:
-    """Return the token from the learner's cookie, if the request has one."""
-    return request.cookies.get(COOKIE)
+def token() -> str:
+    """Return the token from the learner's cookie, or "" if the request has none. Raises DatabaseUnavailable."""
+    return read_scoped_cookie(COOKIE)
 
 
 def read(query: Callable[[Learner], T]) -> T | None:
@@ -49,6 +50,7 @@ def write(update: Callable[[Learner], T]) -> tuple[Learner, T]:
     Raises DatabaseUnavailable and TooManyRequests.
     """
     database = get_database()
+    database.public_id()  # `remember()` needs it, and mustn't fail after the progress has been saved.
     if cookie := token():
         with database.transaction(write=True) as connection:
             if learner := find_learner_for_update(connection, cookie):
@@ -71,15 +73,16 @@ def remember(response: Response, learner: Learner) -> Response:
     """Set or renew the learner's cookie on the response, and return the response."""
     # Behind a proxy that isn't configured as trusted, only the Origin header shows that the page uses HTTPS.
     secure = request.is_secure or request.headers.get("Origin", "").startswith("https:")
+    name = scope_cookie_name(COOKIE)
     response.set_cookie(
-        COOKIE, learner.token, COOKIE_MAX_AGE_S, path=link("/"), httponly=True, samesite="Lax", secure=secure
+        name, learner.token, COOKIE_MAX_AGE_S, path=link("/"), httponly=True, samesite="Lax", secure=secure
     )
     return response
 
 
 def forget(response: Response) -> Response:
     """Delete the learner's cookie, and return the response."""
-    response.delete_cookie(COOKIE, link("/"), httponly=True, samesite="Lax")
+    response.delete_cookie(scope_cookie_name(COOKIE), link("/"), httponly=True, samesite="Lax")
     return response
 
 

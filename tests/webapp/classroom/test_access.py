@@ -9,6 +9,7 @@ from unittest.mock import Mock
 import pytest
 from werkzeug.exceptions import TooManyRequests
 
+from tests.webapp.helpers import cookie_name
 from webapp import create_app
 from webapp.classroom import auth, service
 from webapp.http import limits, sse
@@ -43,10 +44,10 @@ def test_cookies_are_hidden_from_scripts_and_stay_on_https(classroom, client, sc
 
 
 def test_a_planted_instructor_token_is_not_adopted(classroom):
-    classroom.instructor.set_cookie("instructor", "planted")
+    classroom.instructor.set_cookie(cookie_name(classroom.instructor, "instructor"), "planted")
     classroom.instructor.post("/teach", data={"name": "30-minutes"})
 
-    assert classroom.instructor.get_cookie("instructor").value != "planted"
+    assert classroom.instructor.get_cookie(cookie_name(classroom.instructor, "instructor")).value != "planted"
 
 
 def test_signing_out_leaves_nothing_on_a_shared_lectern(classroom, open_class):
@@ -76,8 +77,8 @@ def test_a_sign_in_expires_even_if_it_starts_classes_but_can_finish_them(classro
     assert browser.get(speaker_url).status_code == 200
     wait_until(hours=17)
     assert browser.get(speaker_url).status_code == 403
-    assert browser.get_cookie(auth.SIGN_IN_COOKIE).max_age == 16 * 3600
-    assert browser.get_cookie("instructor").max_age == auth.CLASS_LIFETIME_S
+    assert browser.get_cookie(cookie_name(browser, auth.SIGN_IN_COOKIE)).max_age == 16 * 3600
+    assert browser.get_cookie(cookie_name(browser, "instructor")).max_age == auth.CLASS_LIFETIME_S
 
 
 def test_a_new_instructor_key_signs_out_every_browser_and_remote(classroom, client, monkeypatch):
@@ -217,7 +218,7 @@ def test_a_paired_phone_controls_that_room_and_no_other(classroom, client):
 
     later_room = classroom.instructor.post("/teach", data={"name": "30-minutes"}).location.removesuffix("/speaker")
     for cookie in ("remote", "instructor"):
-        client.set_cookie(cookie, token)
+        client.set_cookie(cookie_name(client, cookie), token)
     assert client.get(f"{later_room}/speaker").status_code == 403
 
 

@@ -5,6 +5,7 @@ from unittest.mock import Mock
 
 import pytest
 
+from tests.webapp.helpers import cookie_name
 from webapp import create_app
 from webapp.classroom import auth
 
@@ -49,13 +50,13 @@ def start_class(client, **options):
 
 
 def read_proof(client):
-    return client.get_cookie(auth.LAPTOP_COOKIE, path="/teach").value
+    return client.get_cookie(cookie_name(client, auth.LAPTOP_COOKIE), path="/teach").value
 
 
 def client_with_proof(app, proof):
     client = app.test_client()
     for domain in ("localhost", "rebound.example"):
-        client.set_cookie(auth.LAPTOP_COOKIE, proof, domain=domain)
+        client.set_cookie(cookie_name(client, auth.LAPTOP_COOKIE), proof, domain=domain)
     return client
 
 

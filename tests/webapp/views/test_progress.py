@@ -8,6 +8,7 @@ from dataclasses import replace
 import pytest
 
 from lessons.quiz import MAX_ANSWER_LENGTH, QUESTIONS_PER_ATTEMPT
+from tests.webapp.helpers import cookie_name
 from webapp import create_app
 from webapp.db.connect import open_database
 from webapp.learners import curriculum, identity
@@ -114,11 +115,11 @@ def test_the_server_decides_which_goals_a_place_reaches(client, form, is_reached
 
 
 def test_the_cookie_is_protected_and_a_token_chosen_by_the_client_is_not_adopted(client):
-    client.set_cookie("learner", "chosen-by-an-attacker")
+    client.set_cookie(cookie_name(client, "learner"), "chosen-by-an-attacker")
 
     client.post(f"/progress/solved/{EXERCISE}", base_url="https://localhost")
 
-    cookie = client.get_cookie("learner")
+    cookie = client.get_cookie(cookie_name(client, "learner"))
     assert cookie.value != "chosen-by-an-attacker"
     assert (cookie.http_only, cookie.secure, cookie.same_site) == (True, True, "Lax")
 
@@ -169,7 +170,7 @@ def test_the_largest_possible_export_can_be_imported(client, app, database):
         learner.mark_chapter_read("no-longer-in-the-lesson")
         for number in range(MAX_ATTEMPTS):
             learner.add_attempt((replace(question, seed=2**53 - number),) * QUESTIONS_PER_ATTEMPT, AT)
-    client.set_cookie("learner", learner.token)
+    client.set_cookie(cookie_name(client, "learner"), learner.token)
 
     assert upload(app.test_client(), client.get("/progress/export.json").text).status_code == 303
     assert upload(client, FILE).json["problems"][0]["field"] == "quiz"  # One attempt too many.
@@ -196,7 +197,7 @@ def test_an_invalid_file_is_rejected_with_the_name_of_the_field(client, data, fi
     response = upload(client, data)
 
     assert (response.status_code, response.json["problems"][0]["field"]) == (400, field)
-    assert client.get_cookie("learner") is None
+    assert client.get_cookie(cookie_name(client, "learner")) is None
 
 
 @pytest.mark.parametrize("extra_bytes", [1, 100_000])
@@ -209,14 +210,14 @@ def test_an_oversized_file_is_rejected_on_the_progress_page(client, extra_bytes)
 
 def test_deleting_removes_the_progress_and_the_cookie(client):
     upload(client, FILE)
-    token = client.get_cookie("learner").value
+    token = client.get_cookie(cookie_name(client, "learner")).value
     assert client.get("/progress/delete").status_code == 200
     assert exported(client) == FILE
 
     client.post("/progress/delete")
 
-    assert client.get_cookie("learner") is None
-    client.set_cookie("learner", token)
+    assert client.get_cookie(cookie_name(client, "learner")) is None
+    client.set_cookie(cookie_name(client, "learner"), token)
     assert exported(client)["chapters"] == []
 
 
@@ -229,7 +230,7 @@ def test_without_the_database_lessons_work_and_writes_report_failure(client, dat
     assert client.post(f"/progress/read/{SECOND}", headers=JSON).json["saved"] is False
     assert {client.post(url).status_code for url in (f"/progress/read/{SECOND}", "/progress/delete")} == {503}
     assert client.get("/progress/export.json").status_code == 503
-    assert client.get_cookie("learner") is not None
+    assert client.get_cookie(cookie_name(client, "learner")) is not None
 
 
 def test_the_limit_on_new_learners_spares_known_learners_and_other_networks(client, app, monkeypatch):
