@@ -31,6 +31,11 @@ export class Draft {
     return this.text !== this.original;
   }
 
+  /** Whether the text would be lost on a reload, because storage is blocked or full. */
+  get isUnsaved() {
+    return this.isModified && unstored.has(this.#key);
+  }
+
   /** Return whether a `storage` event is about this file. */
   isChangedBy(event) {
     return event.key === this.#key;

@@ -176,6 +176,7 @@ export class Workbench {
     this.#part("reset").hidden = !this.#draft.isModified;
     this.#part("restore").hidden = this.#draft.previous === null;
     this.#part("conflict").hidden = !this.#hasConflict;
+    this.#part("unsaved").hidden = !this.#draft.isUnsaved;
     this.#part("offer").hidden = !this.#offer;
   }
 
