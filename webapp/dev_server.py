@@ -1,5 +1,6 @@
 """The server behind `queue-lab --dev`: Werkzeug's development server, restarted when a source file changes."""
 
+import socket
 import traceback
 from collections.abc import Callable
 from pathlib import Path
@@ -8,8 +9,6 @@ from wsgiref.types import WSGIApplication
 from flask import Flask
 from werkzeug.serving import is_running_from_reloader, run_simple
 from werkzeug.wrappers import Response
-
-from webapp.util.network import WILDCARD_TO_LOOPBACK, Address
 
 PROJECT_ROOT = Path(__file__).resolve().parent.parent
 WATCHED_FOLDERS = ("lessons", "static", "templates", "webapp")
@@ -23,20 +22,20 @@ def serve_with_reloader(create_app: Callable[[], Flask], host: str, port: int) -
         try:
             flask_app = create_app()
             if flask_app.config["CLASS"]:
-                _print_sign_in_link(flask_app, host, port)
+                _print_sign_in_url(flask_app, host, port)
             app = flask_app
         except Exception:
             traceback.print_exc()
     run_simple(host, port, app, threaded=True, use_reloader=True, reloader_type="stat", extra_files=_source_files())
 
 
-def _print_sign_in_link(app: Flask, host: str, port: int) -> None:
+def _print_sign_in_url(app: Flask, host: str, port: int) -> None:
     # A mistake in the application's modules would stop the reloader if they were imported at the top.
-    from webapp.classroom.auth import issue_sign_in_link
+    from webapp.classroom.auth import prepare_sign_in
 
-    origin = Address(ip=WILDCARD_TO_LOOPBACK.get(host, host), name="").url(port)
-    prefix = app.config["APPLICATION_ROOT"].rstrip("/")
-    print(f"Sign in to teach: {origin}{prefix}{issue_sign_in_link(app)}", flush=True)
+    ip = host if ":" in host else socket.gethostbyname(host)  # Werkzeug listens on a name's IPv4 address.
+    url, advice = prepare_sign_in(app, host, ip, port)
+    print(f"Sign in to teach: {url}\n{advice}", flush=True)
 
 
 def _source_files() -> list[str]:

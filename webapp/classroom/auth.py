@@ -5,8 +5,10 @@ Browsers are identified by random tokens. The database stores only their hashes.
 
 import hashlib
 import hmac
+import logging
 import secrets
 import time
+from ipaddress import ip_address
 
 from flask import Flask, after_this_request, current_app, request
 from werkzeug import Response
@@ -18,30 +20,40 @@ from webapp.db.extension import get_database
 from webapp.http.security import is_local_request
 from webapp.http.urls import link
 from webapp.logs import warn_once
+from webapp.util.network import WILDCARD_TO_LOOPBACK, Address
 
 SIGN_IN_COOKIE = "instructor_sign_in"  # Proves that the browser has entered the instructor key, and says until when.
 LAPTOP_COOKIE = "laptop_sign_in"  # Proves that the browser has opened the link from --class, and says until when.
 INSTRUCTOR_COOKIE = "instructor"  # Says which rooms and plans are this browser's. It's useless without a sign-in.
 REMOTE_COOKIE = "remote"  # Lets a paired browser, such as the instructor's phone, control one room.
 STUDENT_COOKIE = "student"
+TEST_COOKIE = "cookie_test"  # Only shows that the browser accepts cookies.
 # A pass proves, without a database query, that the browser belongs to a room. It grants no access. It only gives the
 # browser's requests a waiting line of their own (see `webapp.http.limits`).
 PASS_COOKIE = "class_pass"
 # These have the same name for every database, because another server can't spoil them: a student's token is never
-# replaced, and a pass is issued again with the next page. Templates and nginx.conf refer to them by name.
-UNSCOPED_COOKIES = (STUDENT_COOKIE, PASS_COOKIE)
+# replaced, and a pass is issued again with the next page. base.html and nginx.conf use those two names.
+UNSCOPED_COOKIES = (STUDENT_COOKIE, TEST_COOKIE, PASS_COOKIE)
 
 SIGN_IN_LIFETIME_S = 12 * 3600  # Using the site doesn't extend a sign-in. The instructor must sign in again.
 SIGN_IN_GRACE_S = 4 * 3600  # An expired sign-in can still finish its own classes, but can't start any.
+TEST_LIFETIME_S = 60
 CLASS_LIFETIME_S = 2 * 24 * 3600  # As long as a room and its report can last.
 PLANS_LIFETIME_S = 400 * 24 * 3600  # The longest that browsers keep a cookie, so saved plans are there next year.
 # Sign-in is not rate limited, because a student on the same network could use the limit to lock the instructor out.
 # The key has to be too long to guess instead.
 MIN_KEY_LENGTH = 16
+LINK_TOKEN_BYTES = 16
 UNUSED_ROOM_S = 3600  # The passes of a room that nobody has read for this long no longer count.
 
 # What it takes to check a pass without the database: for each room ID, the invite and when this process last read it.
 _seen_rooms: dict[str, tuple[str, float]] = {}
+
+log = logging.getLogger(__name__)
+
+
+class LinkRefusedError(Exception):
+    """A sign-in link was refused. The message tells the instructor why."""
 
 
 def issue_sign_in_link(app: Flask) -> str:
@@ -49,24 +61,49 @@ def issue_sign_in_link(app: Flask) -> str:
 
     The token is in the fragment, which browsers don't send, so it never reaches a request log.
     """
-    token = secrets.token_hex(16)
+    token = secrets.token_hex(LINK_TOKEN_BYTES)
     app.extensions["unused_link_hashes"] = {hash_token(token)}
     return f"/teach/link#{token}"
 
 
-def sign_in_with_link(token: str) -> bool:
-    """Use up the sign-in link's token and sign this browser in. Return False if the token or the request is refused."""
+def prepare_sign_in(app: Flask, host: str, ip: str, port: int) -> tuple[str, str]:
+    """Return the URL at which the instructor signs in, and a line of advice, for --class to print.
+
+    `host` is the value of --host, and `ip` is the address that it resolves to.
+    """
+    prefix = app.config["APPLICATION_ROOT"].rstrip("/")
+    local_ip = WILDCARD_TO_LOOPBACK.get(ip, ip)
+    if ip_address(local_ip).is_loopback:
+        # The link has the IP address, because a request that names the machine in any other way isn't local.
+        url = Address(local_ip, name="").url(port) + prefix + issue_sign_in_link(app)
+        return url, "This link signs you in to teach, and works once. Open it before you project this window."
+    url = f"{Address(host, name='').url(port)}{prefix}/teach"
+    if app.config["INSTRUCTOR_KEY"]:
+        return url, "Sign in there with the instructor key."
+    return url, "To sign in, restart without --host to get a link, or set QUEUE_LAB_INSTRUCTOR_KEY and restart."
+
+
+def sign_in_with_link(token: str) -> None:
+    """Use up the sign-in link's token and sign this browser in. Raises LinkRefusedError and DatabaseUnavailable."""
+    if not current_app.config["CLASS"]:
+        raise LinkRefusedError("This server was started without --class, so it doesn't accept a sign-in link")
     if not is_local_request():
-        return False
+        raise LinkRefusedError("This request isn't local: it came through a proxy or a network address")
+    if len(token) != 2 * LINK_TOKEN_BYTES:
+        raise LinkRefusedError("This link is incomplete or has extra characters. Copy it from the terminal again")
+    get_database().public_id()  # The cookie needs it, so an outage must stop the request before the link is used up.
     try:
         # Checking and removing are one step, so two requests can't both use the token.
         current_app.extensions.get("unused_link_hashes", set()).remove(hash_token(token))
     except KeyError:
-        return False
+        raise LinkRefusedError("This link has already been used, or a restart has replaced it") from None
     expires_at = int(time.time()) + SIGN_IN_LIFETIME_S
     proof = _derive_laptop_proof(str(expires_at))
     set_cookie(LAPTOP_COOKIE, proof, "/teach", lifetime_s=SIGN_IN_LIFETIME_S + SIGN_IN_GRACE_S)
-    return True
+    log.warning(
+        "The sign-in link was used at %s. If that wasn't you, restart with a new QUEUE_LAB_INSTRUCTOR_KEY.",
+        time.strftime("%H:%M:%S"),
+    )
 
 
 def is_class_laptop(grace_s: int = 0) -> bool:
@@ -91,7 +128,9 @@ def may_teach() -> bool:
 def sign_in(key: str) -> bool:
     """Sign this browser in if `key` is the instructor key, and return whether it is."""
     expected = current_app.config["INSTRUCTOR_KEY"]
-    if not expected or not hmac.compare_digest(hash_token(key), hash_token(expected)):
+    attempts = (key, key.strip())  # Copying a key often adds a space.
+    is_right = any(hmac.compare_digest(hash_token(attempt), hash_token(expected)) for attempt in attempts)
+    if not expected or not is_right:
         return False
     expires_at = int(time.time()) + SIGN_IN_LIFETIME_S
     proof = _derive_proof(str(expires_at))

@@ -22,6 +22,10 @@ def test_a_shared_server_needs_the_instructor_key(client):
     assert client.post("/teach", data={"name": "30-minutes"}).status_code == 403
 
 
+def test_the_instructor_key_can_be_pasted_with_spaces(app, client):
+    assert client.post("/teach/sign-in", data={"key": f" {app.config['INSTRUCTOR_KEY']} "}).status_code == 303
+
+
 def test_a_short_instructor_key_is_rejected(tmp_path):
     with pytest.raises(ValueError, match="QUEUE_LAB_INSTRUCTOR_KEY"):
         create_app({"DATABASE": tmp_path, "INSTRUCTOR_KEY": "short"})
@@ -209,6 +213,12 @@ def pair(classroom, browser):
     token = re.search(r"/pair#(\w+)", classroom.page("speaker"))[1]
     assert browser.post(f"{classroom.teach_url}/pair", data={"token": token}, follow_redirects=True).status_code == 200
     return token
+
+
+def test_a_whole_pairing_link_can_be_pasted(classroom, client):
+    pairing_link = re.search(r"http://\S+/pair#\w+", classroom.page("speaker"))[0]
+
+    assert client.post(f"{classroom.teach_url}/pair", data={"token": f"{pairing_link} "}).status_code == 303
 
 
 def test_a_paired_phone_controls_that_room_and_no_other(classroom, client):

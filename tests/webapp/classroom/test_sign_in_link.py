@@ -80,6 +80,75 @@ def test_a_used_link_signs_nobody_in_but_is_no_error_for_the_instructor(laptop, 
     assert "Set-Cookie" not in again.headers
 
 
+@pytest.mark.parametrize(
+    "pasted", ["{} ", " {}\n", "{}%20", "http://127.0.0.1:8000/teach/link#{}", "/teach/link#{}  (press Ctrl+C to stop)"]
+)
+def test_the_token_can_be_pasted_with_its_link_or_with_spaces(laptop, token, pasted):
+    assert open_link(laptop.test_client(), pasted.format(token)).location == "/teach"
+
+
+def test_a_link_that_was_cut_short_is_called_incomplete_and_the_whole_link_still_works(laptop, token):
+    client = laptop.test_client()
+    refused = open_link(client, token[:-6])
+
+    assert refused.status_code == 403
+    assert "incomplete" in refused.text
+    assert open_link(client, token).status_code == 303
+
+
+@pytest.mark.parametrize("origin", NOT_LOCAL)
+@pytest.mark.parametrize(("key", "way_out"), [("", "QUEUE_LAB_INSTRUCTOR_KEY"), (KEY, 'name="key"')])
+def test_a_browser_that_is_not_local_is_sent_to_the_key_instead_of_a_new_link(
+    laptop, token, origin, key, way_out, monkeypatch
+):
+    monkeypatch.setitem(laptop.config, "INSTRUCTOR_KEY", key)
+    client = laptop.test_client()
+    refused = open_link(client, token, **origin).text
+
+    assert "isn&#39;t local" in refused
+    assert refused == open_link(client, "0" * len(token), **origin).text  # It doesn't reveal which token is right.
+    for page in (refused, client.get("/teach", **origin).text):
+        assert way_out in page
+        assert "To get a new one" not in page
+
+
+def test_a_link_says_when_the_server_is_no_longer_in_class_mode(client, token):
+    assert "started without --class" in open_link(client, token).text
+
+
+def test_the_terminal_says_when_the_link_is_used(laptop, token, caplog):
+    for guess in ("0" * len(token), token, token):
+        open_link(laptop.test_client(), guess)
+
+    assert caplog.text.count("The sign-in link was used") == 1
+    assert token not in caplog.text
+
+
+@pytest.mark.parametrize(
+    ("host", "ip", "origin"),
+    [
+        ("0.0.0.0", "0.0.0.0", "http://127.0.0.1:8000"),
+        ("::", "::", "http://[::1]:8000"),
+        ("ada-laptop", "127.0.1.1", "http://127.0.1.1:8000"),
+    ],
+)
+def test_the_printed_link_works_whatever_the_host_is_called(laptop, host, ip, origin):
+    url, _advice = auth.prepare_sign_in(laptop, host, ip, 8000)
+    page, _, token = url.partition("#")
+
+    assert page == f"{origin}/teach/link"
+    assert open_link(laptop.test_client(), token, base_url=origin).status_code == 303
+
+
+@pytest.mark.parametrize(("key", "way_out"), [("", "QUEUE_LAB_INSTRUCTOR_KEY"), (KEY, "with the instructor key")])
+def test_a_server_on_a_network_address_prints_no_link(laptop, key, way_out, monkeypatch):
+    monkeypatch.setitem(laptop.config, "INSTRUCTOR_KEY", key)
+    url, advice = auth.prepare_sign_in(laptop, "ada-laptop", "198.51.100.7", 8000)
+
+    assert url == "http://ada-laptop:8000/teach"
+    assert way_out in advice
+
+
 def test_an_instructor_who_is_signed_in_uses_up_a_new_link(laptop, instructor):
     token = issue_token(laptop)
     open_link(instructor, token)

@@ -1,16 +1,19 @@
 """Form parsing and responses shared by the classroom blueprints."""
 
 from collections.abc import Mapping
+from urllib.parse import quote, unquote
 
-from flask import jsonify, redirect, request, url_for
+from flask import abort, jsonify, redirect, request, url_for
 from werkzeug import Response
 from werkzeug.exceptions import RequestTimeout
 
 from lessons.authoring import params
-from webapp.classroom import service
+from webapp.classroom import auth, service
 from webapp.classroom.models import Plan
 from webapp.http.connection import has_client_left
+from webapp.http.errors import error_response
 from webapp.http.exceptions import BadRequestError
+from webapp.http.urls import link
 
 MAX_INTEGER = 999_999_999
 MAX_SEQUENCE = 2**53  # JavaScript's numbers can't represent every integer above this.
@@ -33,6 +36,28 @@ def read_integer(
 def read_sequence() -> int:
     """Return the form's `sequence`, which orders a browser's writes. Raises BadRequestError."""
     return read_integer("sequence", high=MAX_SEQUENCE, default=str(service.next_sequence()))
+
+
+def read_link_token() -> str:
+    """Return the form's `token`, which may have been pasted with the rest of its link or with text after it."""
+    fragment = request.form.get("token", "").rpartition("#")[2]
+    words = unquote(fragment).split()
+    return words[0] if words else ""
+
+
+def require_cookies(next_step: str, back_url: str) -> None:
+    """End a POST with a 403 page if the browser blocks cookies. `next_step` says what to do after allowing them.
+
+    A browser that sent no cookie is given one and is asked to repeat the request, before anything has been changed.
+    """
+    is_browser = "Origin" in request.headers
+    if request.cookies or not is_browser:
+        return
+    auth.set_cookie(auth.TEST_COOKIE, "1", lifetime_s=auth.TEST_LIFETIME_S)
+    if "cookie-test" not in request.args:
+        abort(redirect(f"{link(quote(request.path))}?cookie-test=1", 307))
+    message = f"A class needs a cookie to recognize this browser. Allow cookies for this site, and then {next_step}."
+    abort(error_response(403, "Cookies are blocked", message, context={"back": back_url}))
 
 
 def refuse_abandoned_write() -> None:

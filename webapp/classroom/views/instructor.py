@@ -27,12 +27,15 @@ from webapp.classroom.views._forms import (
     read_choice,
     read_flag,
     read_integer,
+    read_link_token,
     read_sequence,
     refuse_abandoned_write,
+    require_cookies,
     respond,
     start_class,
 )
 from webapp.http.exceptions import BadRequestError
+from webapp.http.security import is_local_request
 from webapp.http.urls import link
 from webapp.http.validation import validate_choice, validate_form, validate_query
 from webapp.learners import identity
@@ -42,6 +45,7 @@ bp.before_request(refuse_abandoned_write)
 bp.after_request(identity.private)
 bp.add_app_template_filter(poll_questions.format_text, "poll_text")
 bp.add_app_template_global(auth.is_class_laptop)
+bp.add_app_template_global(is_local_request)
 bp.add_app_template_global(service.next_sequence)
 
 PLAN_PAGE = re.compile(r"/teach/plans/[\w?=-]+", re.ASCII)
@@ -67,6 +71,7 @@ def index() -> str:
 def sign_in() -> Response:
     """Sign in with the instructor `key`, and go on to the page `next` if it's a plan."""
     validate_form("key", "next")
+    require_cookies("enter the key again", url_for(".index"))
     target = request.form.get("next", "")
     if not auth.sign_in(request.form.get("key", "")):
         problem = params.FieldError("key", "", "That isn't this server's instructor key", "the instructor key")
@@ -84,11 +89,14 @@ def open_link() -> str:
 def sign_in_with_link() -> Response:
     """Sign in with the link's `token`. A browser that is already signed in may send a used one."""
     validate_form("token")
-    # The token is tried first, so that opening a new link always uses it up.
-    if not (auth.sign_in_with_link(request.form.get("token", "")) or auth.may_teach()):
-        message = "This link has been used or replaced, or it was opened on another computer"
-        problem = params.FieldError("token", "", message, "the token in an unused sign-in link")
-        raise BadRequestError([problem], "Sign in to teach", "classroom/sign_in.html", {}, 403)
+    require_cookies("open the link again", url_for(".index"))
+    try:
+        # The token is tried even if the browser is signed in, so that opening a new link always uses it up.
+        auth.sign_in_with_link(read_link_token())
+    except auth.LinkRefusedError as error:
+        if not auth.may_teach():
+            problem = params.FieldError("token", "", str(error), "the token in an unused sign-in link")
+            raise BadRequestError([problem], "Sign in to teach", "classroom/sign_in.html", {}, 403) from None
     return redirect(url_for(".index"), 303)
 
 
@@ -183,8 +191,9 @@ def pair(room_id: str) -> str | Response:
         return render_template("classroom/pair.html", room=room, view=view)
     validate_form("token", "view")
     view = read_choice("view", VIEWS, default="remote")
-    if not auth.pair_remote(room, request.form.get("token", "")):
-        abort(403, "This link isn't valid anymore. Get a new one from the speaker window.")
+    require_cookies("open the link again", link("/"))
+    if not auth.pair_remote(room, read_link_token()):
+        abort(403, "This link is incomplete or has been replaced. Get it from the speaker window again.")
     return redirect(url_for(".show", room_id=room.id, view=view), 303)
 
 

@@ -9,7 +9,14 @@ from lessons.authoring import params
 from webapp.classroom import auth, rendering, service
 from webapp.classroom.models import Plan, PlanItem
 from webapp.classroom.repository.rooms import Room
-from webapp.classroom.views._forms import read_flag, read_integer, read_sequence, refuse_abandoned_write, respond
+from webapp.classroom.views._forms import (
+    read_flag,
+    read_integer,
+    read_sequence,
+    refuse_abandoned_write,
+    require_cookies,
+    respond,
+)
 from webapp.http.exceptions import BadRequestError
 from webapp.http.urls import link
 from webapp.http.validation import validate_form
@@ -30,6 +37,7 @@ def enter_code() -> str:
 @bp.post("/join")
 def join_by_code() -> Response:
     validate_form("code")
+    require_cookies("enter the code again", url_for(".enter_code"))
     code = request.form.get("code", "")
     room = service.find_room_by_code(code)
     if room is None:
@@ -62,7 +70,9 @@ def show(room_id: str) -> str:
 @bp.post("/class/<room_id>/join")
 def join(room_id: str) -> Response:
     validate_form("invite")
-    _join(service.get_room(room_id), request.form.get("invite", ""))
+    invite = request.form.get("invite", "")
+    require_cookies("go back to join", url_for(".show", room_id=room_id, invite=invite or None))
+    _join(service.get_room(room_id), invite)
     return redirect(url_for(".show", room_id=room_id), 303)
 
 

@@ -1,0 +1,51 @@
+"""Joining, signing in and pairing in a browser that blocks cookies."""
+
+import pytest
+
+from webapp.classroom import auth
+
+BROWSER = {"Origin": "http://localhost"}
+
+
+def submit(client, url, fields):
+    """Submit a form as a browser does. The test client would follow a 307 without the form's fields."""
+    response = client.post(url, data=fields, headers=BROWSER)
+    if response.status_code == 307:
+        return client.post(response.location, data=fields, headers=BROWSER, follow_redirects=True)
+    return client.get(response.location)
+
+
+@pytest.fixture
+def forms(app, classroom, monkeypatch):
+    """The URL and the fields of each form that leads to a cookie."""
+    monkeypatch.setitem(app.config, "CLASS", True)
+    with app.app_context():
+        remote_token = auth.derive_remote_token(classroom.room)
+    return {
+        "qr code": (f"{classroom.url}/join", {}),
+        "typed code": ("/join", {"code": classroom.room.code}),
+        "key": ("/teach/sign-in", {"key": app.config["INSTRUCTOR_KEY"]}),
+        "link": ("/teach/sign-in-with-link", {"token": auth.issue_sign_in_link(app).partition("#")[2]}),
+        "pairing": (f"{classroom.teach_url}/pair", {"token": remote_token}),
+    }
+
+
+@pytest.mark.parametrize(
+    ("form", "success"),
+    [
+        ("qr code", "The class will start soon"),
+        ("typed code", "The class will start soon"),
+        ("key", "Sign out"),
+        ("link", "Sign out"),
+        ("pairing", "Remote: A test class"),
+    ],
+)
+def test_a_form_changes_nothing_until_the_browser_allows_cookies(app, classroom, forms, form, success):
+    url, fields = forms[form]
+
+    refused = submit(app.test_client(use_cookies=False), url, fields)
+    assert refused.status_code == 403
+    assert "Allow cookies" in refused.text
+    assert classroom.attendance() == (0, 0)
+
+    assert success in submit(app.test_client(), url, fields).text
