@@ -1,7 +1,8 @@
 // Opens the projector window, and lets the speaker window know whether it's open.
 
+import { keepFitted } from "./fit.js";
+
 const IDLE_MS = 3_000;
-const SMALLEST_PERCENT = 40;
 
 // Returns the window, or null if the browser blocked it.
 export function openProjector(url) {
@@ -21,25 +22,6 @@ export function setUpFullScreen() {
   });
 }
 
-// Nobody can scroll a projector, so a long slide or question shrinks until all of it is on the screen.
-export function keepScreenFitted() {
-  const main = document.querySelector("main");
-  const overflows = () =>
-    main.scrollHeight > main.clientHeight ||
-    [...main.querySelectorAll(".slide-text :is(pre, table)")].some((block) => block.scrollWidth > block.clientWidth);
-
-  function fit() {
-    for (let percent = 100; percent >= SMALLEST_PERCENT; percent -= 4) {
-      main.style.fontSize = `${percent}%`;
-      if (!overflows()) break;
-    }
-  }
-  const changes = { subtree: true, childList: true, characterData: true, attributeFilter: ["data-phase", "hidden"] };
-  new MutationObserver(fit).observe(main, changes);
-  new ResizeObserver(fit).observe(main, { box: "border-box" });
-  document.fonts.addEventListener("loadingdone", fit);
-}
-
 export function setUpProjector() {
   const channel = openChannel();
   channel.addEventListener("message", ({ data }) => {
@@ -49,7 +31,7 @@ export function setUpProjector() {
   channel.postMessage("open");
 
   setUpFullScreen();
-  keepScreenFitted();
+  keepFitted(document.querySelector("main"));
 
   // The toolbar and the pointer only show while the mouse is moving.
   let timer;
