@@ -11,6 +11,9 @@ from playwright.sync_api import Browser, Page, expect, sync_playwright
 
 from tests.tiers import skip_or_fail
 
+# No other failure is retried. The --reruns option would also work, but under xdist it adds 40 ms to every test.
+RETRY_IF_CHROMIUM_CRASHED = pytest.mark.flaky(reruns=1, only_rerun="(Page|Target) crashed")
+
 expect.set_options(timeout=TIMEOUT_MS)
 
 
@@ -18,6 +21,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     for item in items:
         if item.path.is_relative_to(Path(__file__).parent):
             item.add_marker(pytest.mark.browser)
+            item.add_marker(RETRY_IF_CHROMIUM_CRASHED)
             if not item.get_closest_marker("quick"):
                 item.add_marker(pytest.mark.integration)
 
