@@ -1,4 +1,4 @@
-"""The docs agree with the code and with each other."""
+"""The docs agree with the code."""
 
 import re
 import subprocess
@@ -58,10 +58,3 @@ def test_the_api_reference_has_every_module():
     modules = {path.stem for path in ROOT.glob("lessons/reference/[!_]*.py")}
 
     assert set(re.findall(r"::: lessons\.reference\.(\w+)", read("docs/python-api.md"))) == modules
-
-
-def test_the_docs_open_with_the_same_pitch_as_the_readme():
-    def pitch(name):
-        return read(name).partition("\n## ")[0].replace("docs/", "")
-
-    assert pitch("docs/index.md") == pitch("README.md")

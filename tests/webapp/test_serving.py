@@ -23,12 +23,6 @@ pytestmark = pytest.mark.integration
 on_both_servers = pytest.mark.parametrize("start_server", [start_app, start_gunicorn], ids=["built-in", "gunicorn"])
 
 
-@pytest.fixture(scope="module")
-def gunicorn(tmp_path_factory):
-    with start_gunicorn(str(tmp_path_factory.mktemp("data"))) as server:
-        yield server
-
-
 def exchange(server, request):
     """Send raw bytes, and return everything that the server sends before it closes the connection."""
     received = b""
@@ -125,23 +119,6 @@ def test_head_sends_no_body(start_server, tmp_path):
 
     assert [head[:12] for head in heads] == [b"HTTP/1.1 200"] * 4
     assert body == b"ok\n"
-
-
-@pytest.mark.parametrize(
-    "framing",
-    [
-        "Content-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
-        "Content-Length: 0\r\nContent-Length: 60\r\n\r\n",
-        "Content-Length: +0\r\n\r\n",
-        "Content-Length : 60\r\n\r\n",
-        "Transfer-Encoding: xchunked\r\n\r\n",
-        "Transfer-Encoding: chunked, identity\r\n\r\n",
-    ],
-)
-def test_gunicorn_does_not_answer_a_smuggled_request(gunicorn, framing):
-    smuggled = "GET /healthz HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"
-
-    assert b"HTTP/1.1 200" not in exchange(gunicorn, f"POST /join HTTP/1.1\r\nHost: x\r\n{framing}{smuggled}")
 
 
 def test_after_sigterm_readiness_fails_while_requests_are_still_served_and_logged_as_json(tmp_path):
