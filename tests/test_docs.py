@@ -6,6 +6,8 @@ import sys
 from pathlib import Path
 from types import SimpleNamespace
 
+import pytest
+
 from lessons.chapters.c05_redelivery import programs, scenarios
 from lessons.simulation import facts
 from webapp import create_app
@@ -17,6 +19,7 @@ def read(name):
     return (ROOT / name).read_text(encoding="utf-8")
 
 
+@pytest.mark.integration
 def test_the_example_of_a_page_level_test_passes(tmp_path, monkeypatch):
     # This variable may hold options such as --slow, which pytest doesn't know outside this repository.
     monkeypatch.delenv("PYTEST_ADDOPTS", raising=False)

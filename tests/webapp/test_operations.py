@@ -64,6 +64,7 @@ def test_a_mistake_in_a_maintenance_command_is_one_line_and_creates_nothing(argv
     assert list(tmp_path.iterdir()) == []
 
 
+@pytest.mark.integration
 def test_the_server_does_not_start_with_an_unreachable_database():
     command = [*SERVE, "--database", "postgresql://lab:hunter2@127.0.0.1:1/lab"]
 
@@ -80,6 +81,7 @@ def test_a_startup_error_is_json_if_the_log_is(capsys, monkeypatch):
     assert json.loads(capsys.readouterr().err)["level"] == "error"
 
 
+@pytest.mark.integration
 def test_startup_names_the_database_and_a_misspelled_setting(tmp_path):
     env = os.environ | {"QUEUE_LAB_DATABASE_URL": "postgresql://lab:hunter2@db/lab"}
     command = [*SERVE, "--database", tmp_path]

@@ -79,6 +79,7 @@ from tests.lessons.extras.playground.helpers import Report
         ),
     ],
 )
+@pytest.mark.integration
 def test_playground_names_the_problem_and_its_cause_first(query, label, says, cause):
     report = Report(query)
     assert report.diagnosis.status in ("bad", "warning")
