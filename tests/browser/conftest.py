@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from axe_playwright_python.sync_playwright import Axe
 from browser_helpers import DESKTOP, TIMEOUT_MS, Server, find_chromium
-from playwright.sync_api import Browser, Page, expect, sync_playwright
+from playwright.sync_api import Browser, Error, Page, expect, sync_playwright
 
 from tests.tiers import skip_or_fail
 
@@ -40,7 +40,10 @@ def browser() -> Iterator[Browser]:
     if not path:
         skip_or_fail("Chromium was not found. Install it, or set QUEUE_LAB_CHROMIUM to its path.")
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=path, args=["--disable-gpu"])
+        try:
+            browser = playwright.chromium.launch(executable_path=path, args=["--disable-gpu"])
+        except Error as error:  # For example, Ubuntu's `chromium-browser` is a script that starts a snap.
+            skip_or_fail(f"Chromium didn't start: {error.message}")
         yield browser
         browser.close()
 

@@ -39,6 +39,16 @@ def sanitize(page, inputs):
     return page.evaluate(SANITIZE, ["/static/" + assets.load(ROOT / "static")["js/python/sanitize.js"].path, inputs])
 
 
+@pytest.mark.quick
+def test_a_check_shows_its_verdict_and_the_run_that_failed(open_page):
+    page = open_page("/build")
+
+    run_code(page)
+
+    expect(page.get_by_role("region", name="Result")).to_have_attribute("data-status", "failed")
+    expect(page.get_by_test_id("log")).to_contain_text("Worker A crashes")
+
+
 def test_learner_watches_a_failure_fixes_it_and_carries_the_code_on(open_page, violations):
     page = open_page("/build")
     result = page.get_by_role("region", name="Result")
