@@ -4,13 +4,17 @@ Plain `pytest` runs the quick suite. `--integration` adds the tests marked `inte
 """
 
 import os
+import shlex
+import sys
 from collections import Counter
 from importlib.util import find_spec
 from typing import NoReturn
 
 import pytest
 
-LEFT_OUT = "only runs with --"
+NEEDS_INTEGRATION = "Add --integration to run the integration tests."
+NEEDS_SLOW = "Add --slow to run the slow tests."
+INSTALL = f'{shlex.quote(sys.executable)} -m pip install -e ".[integration]"'
 
 
 def skip_or_fail(reason: str) -> NoReturn:
@@ -26,7 +30,7 @@ def require_package(name: str) -> None:
     Import the package after this call, not at the top of the module, so that the quick suite can count the test.
     """
     if not find_spec(name):
-        skip_or_fail(f'needs {name} (pip install -e ".[integration]")')
+        skip_or_fail(f"needs {name} ({INSTALL})")
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -40,33 +44,35 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
     if item.config.getoption("slow"):
         return
     if item.get_closest_marker("slow"):
-        pytest.skip(f"{LEFT_OUT}slow")
+        pytest.skip(NEEDS_SLOW)
     if item.get_closest_marker("integration") and not item.config.getoption("integration"):
-        pytest.skip(f"{LEFT_OUT}integration")
+        pytest.skip(NEEDS_INTEGRATION)
 
 
-def left_out_tier(report: object) -> str:
-    """Return the tier of a test that was left out, or an empty string for any other report."""
+def skip_reason(report: object) -> str:
+    """Return the reason why a test was skipped, or an empty string if it wasn't."""
     match report:
         case pytest.TestReport(skipped=True, longrepr=(_, _, reason)):
-            return reason.partition(LEFT_OUT)[2]
+            return reason.removeprefix("Skipped: ")
     return ""
 
 
 def pytest_report_teststatus(report: pytest.TestReport) -> tuple[str, str, str] | None:
-    """Report the tests that were left out as deselected, so that they don't hide a test that was really skipped."""
-    if left_out_tier(report):
+    """Report the tests of other tiers as deselected, so that they don't hide a test that was really skipped."""
+    if skip_reason(report) in (NEEDS_INTEGRATION, NEEDS_SLOW):
         return "deselected", "", "DESELECTED"
     return None
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
-    """Say how many tests were left out and how to run them."""
-    counts = Counter(map(left_out_tier, terminalreporter.stats.get("deselected", [])))
-    if not (counts["integration"] or counts["slow"]):
+    """Say how many tests were left out, why, and how to run them."""
+    reports = [*terminalreporter.stats.get("skipped", []), *terminalreporter.stats.get("deselected", [])]
+    counts = Counter(filter(None, map(skip_reason, reports)))
+    if not counts:
         return
     terminalreporter.section("tests left out")
-    for tier in ("integration", "slow"):
-        if counts[tier]:
-            terminalreporter.line(f"{counts[tier]} marked {tier}: add --{tier} to run them.")
-    terminalreporter.line('They need `pip install -e ".[integration]"` and the programs listed in CONTRIBUTING.md.')
+    for reason, count in counts.most_common():
+        terminalreporter.line(f"{count:5}  {reason}")
+    if counts[NEEDS_INTEGRATION]:
+        terminalreporter.line(f"Install their packages first: {INSTALL}")
+        terminalreporter.line("CONTRIBUTING.md lists the browsers and servers that those tests use.")
