@@ -61,6 +61,27 @@ def test_updating_snapshots_in_a_lower_tier_counts_the_other_tests_and_keeps_the
     assert "3 snapshots passed" in run_pytest(ONE_TEST_IN_EACH_TIER, "--slow")
 
 
+@pytest.mark.parametrize(
+    "options",
+    [["-m", "slow"], ["--deselect", "tests/test_example.py::test_tier[quick]"], ["--collect-only"], ["--exitfirst"]],
+    ids=lambda options: options[0],
+)
+def test_updating_snapshots_in_a_partial_run_keeps_the_others(run_pytest, options):
+    first_test = "def test_first(request): assert not request.config.option.maxfail\n"
+    source = first_test + ONE_TEST_IN_EACH_TIER
+    run_pytest(source, "--slow", "--snapshot-update")
+
+    run_pytest(source, "--slow", "--snapshot-update", *options)
+
+    assert "3 snapshots passed" in run_pytest(source, "--slow")
+
+
+def test_updating_snapshots_deletes_those_of_a_test_that_is_gone(run_pytest):
+    run_pytest(ONE_TEST_IN_EACH_TIER + "def test_gone(snapshot): assert 1 == snapshot", "--snapshot-update")
+
+    assert "1 unused snapshot deleted" in run_pytest(ONE_TEST_IN_EACH_TIER, "--snapshot-update")
+
+
 def test_a_missing_package_skips_a_test_but_fails_it_in_ci(run_pytest, monkeypatch):
     source = "from tests.tiers import require_package\ndef test_it(): require_package('not_installed')"
 

@@ -7,6 +7,7 @@ import os
 import shlex
 import sys
 from collections import Counter
+from collections.abc import Generator
 from importlib.util import find_spec
 from typing import NoReturn
 
@@ -47,6 +48,15 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
         pytest.skip(NEEDS_SLOW)
     if item.get_closest_marker("integration") and not item.config.getoption("integration"):
         pytest.skip(NEEDS_INTEGRATION)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> Generator[None]:
+    """Keep unused snapshots after a partial run. Syrupy only knows about tests that were skipped or chosen by name."""
+    options = session.config.option
+    if exitstatus != pytest.ExitCode.OK or options.markexpr or options.deselect or options.collectonly:
+        options.no_cleanup = True
+    return (yield)
 
 
 def skip_reason(report: object) -> str:
