@@ -15,7 +15,7 @@ import pytest
 
 NEEDS_INTEGRATION = "Add --integration to run the integration tests."
 NEEDS_SLOW = "Add --slow to run the slow tests."
-INSTALL = f'{shlex.quote(sys.executable)} -m pip install -e ".[integration]"'
+INSTALL = f'{shlex.quote(sys.executable)} -m pip install -e ".[dev]"'
 
 
 def skip_or_fail(reason: str) -> NoReturn:
@@ -26,7 +26,7 @@ def skip_or_fail(reason: str) -> NoReturn:
 
 
 def require_package(name: str) -> None:
-    """Skip or fail a test that needs a missing package from the `integration` extra.
+    """Skip or fail a test that needs a missing package from the `dev` extra.
 
     Import the package after this call, not at the top of the module, so that the quick suite can count the test.
     """
