@@ -84,5 +84,5 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     for reason, count in counts.most_common():
         terminalreporter.line(f"{count:5}  {reason}")
     if counts[NEEDS_INTEGRATION]:
-        terminalreporter.line(f"Install their packages first: {INSTALL}")
-        terminalreporter.line("CONTRIBUTING.md lists the browsers and servers that those tests use.")
+        terminalreporter.line(f"The integration and slow tests need more packages: {INSTALL}")
+        terminalreporter.line("CONTRIBUTING.md lists the browsers and servers that they use.")

@@ -43,7 +43,7 @@ def browser() -> Iterator[Browser]:
         try:
             browser = playwright.chromium.launch(executable_path=path, args=["--disable-gpu"])
         except Error as error:  # For example, Ubuntu's `chromium-browser` is a script that starts a snap.
-            skip_or_fail(f"Chromium didn't start: {error.message}")
+            skip_or_fail(f"Chromium didn't start: {error.message.splitlines()[0]}")
         yield browser
         browser.close()
 
