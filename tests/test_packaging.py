@@ -133,10 +133,12 @@ def test_wheel_contains_all_runtime_files(unpacked_wheel, tracked_files):
 
 
 @pytest.mark.integration
-def test_installed_wheel_serves_pages_and_assets(unpacked_wheel, tmp_path):
-    env = {**os.environ, "PYTHONPATH": str(unpacked_wheel)}
+@pytest.mark.parametrize("install_file", [shutil.copy, os.symlink], ids=["copies", "symbolic links"])
+def test_installed_wheel_serves_pages_and_assets(unpacked_wheel, tmp_path, install_file):
+    site = shutil.copytree(unpacked_wheel, tmp_path / "site", copy_function=install_file)
+    env = {**os.environ, "PYTHONPATH": str(site)}
     locate = [sys.executable, "-c", "import webapp; print(webapp.__file__)"]
-    assert subprocess.check_output(locate, cwd=tmp_path, env=env, text=True).startswith(str(unpacked_wheel))
+    assert subprocess.check_output(locate, cwd=tmp_path, env=env, text=True).startswith(str(site))
 
     subprocess.run([sys.executable, ROOT / "tests/smoke.py", sys.executable, "-m", "webapp.cli"], env=env, check=True)
 

@@ -10,7 +10,7 @@ from flask import Flask
 from werkzeug.serving import is_running_from_reloader, run_simple
 from werkzeug.wrappers import Response
 
-PROJECT_ROOT = Path(__file__).resolve().parent.parent
+PROJECT_ROOT = Path(__file__).parent.parent
 WATCHED_FOLDERS = ("lessons", "static", "templates", "webapp")
 IGNORED_FOLDERS = {"__pycache__", "node_modules", "vendor"}
 
