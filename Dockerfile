@@ -17,6 +17,7 @@ COPY --from=build /opt/queue-lab /opt/queue-lab
 ENV PATH=/opt/queue-lab/bin:$PATH QUEUE_LAB_DATABASE=/data QUEUE_LAB_LOG_FORMAT=json
 USER 10001
 EXPOSE 8000
+# The empty ProxyHandler ignores http_proxy, which Docker can set in every container.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=20s \
-    CMD ["python", "-c", "import urllib.request; urllib.request.urlopen('http://127.0.0.1:8000/readyz')"]
+    CMD ["python", "-c", "from urllib.request import ProxyHandler, build_opener; build_opener(ProxyHandler({})).open('http://127.0.0.1:8000/readyz')"]
 CMD ["gunicorn", "--config", "python:webapp.gunicorn_config", "--bind", "0.0.0.0:8000", "--access-logfile", "-"]
