@@ -24,7 +24,8 @@ DOWNLOAD_FAILED = """Queue Lab couldn't download its JavaScript, fonts and Pytho
     {reason}
 
 Check your connection and install again. Behind a proxy, set HTTPS_PROXY. To use a mirror, set npm_config_registry.
-Or install a wheel that was built on another machine, as the README describes."""
+For a certificate error, set NODE_EXTRA_CA_CERTS to a PEM file that has your organization's root certificate.
+Or install the wheel from a release, which doesn't need npm, as the README describes."""
 ESBUILD = ["--bundle", "--minify", "--format=esm", "--target=es2022", "--log-level=warning"]
 
 
@@ -107,7 +108,8 @@ class CustomBuildHook(BuildHookInterface):
             [str(arg) for arg in args],
             return_completed_process=True,
             cwd=cwd,
-            env={**os.environ, "PATH": path},
+            # By default, Node ignores the system's certificates, which is where a company installs its own.
+            env={"NODE_USE_SYSTEM_CA": "1", **os.environ, "PATH": path},
             capture_output=True,
             encoding="utf-8",
             errors="replace",
