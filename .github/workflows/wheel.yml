@@ -1,4 +1,4 @@
-# Builds the wheel for a tag and checks that it runs. It publishes nothing.
+# Builds the wheel for a tag, checks that it runs, and attaches it to the tag's release.
 name: Wheel
 
 on:
@@ -43,3 +43,22 @@ jobs:
       - name: Check that Node isn't installed
         run: test -z "$(command -v node)"
       - run: python tests/smoke.py queue-lab
+
+  attach-to-release:
+    if: github.ref_type == 'tag'
+    needs: run-without-node
+    runs-on: ubuntu-latest
+    timeout-minutes: 5
+    permissions:
+      contents: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+      GH_REPO: ${{ github.repository }}
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: dist
+          path: dist/
+      - name: Create a draft release if the tag has no release
+        run: gh release view "$GITHUB_REF_NAME" || gh release create "$GITHUB_REF_NAME" --draft --verify-tag
+      - run: gh release upload "$GITHUB_REF_NAME" dist/*.whl --clobber
