@@ -10,9 +10,12 @@ A good reading order:
     worker                the loop that processes jobs
     typed_jobs            how to have a type checker verify payloads
     database              transactions for SQLite
+    orders                the shop's orders, and the IDs of their events
     idempotent_consumer   how to handle a message that is delivered twice
     outbox                how to save data and publish a message atomically
     fan_out               how to deliver one event to several subscribers
+    shop                  the finished shop, which puts the parts together
+    demo                  a short story that runs the shop
     hardened_queue        the queue again, with its failure modes fixed
     hardened_outbox       the outbox again, with claims, retries and cleanup
 """

@@ -29,9 +29,6 @@ class ManualClock:
         return self._now_ms
 
     def advance(self, ms: int) -> None:
-        """Move the clock forward. Raises ValueError unless `ms` is an integer >= 0."""
-        if type(ms) is not int or ms < 0:
-            raise ValueError(f"ms must be an integer >= 0, got {ms!r}")
         self._now_ms += ms
 
 

@@ -3,11 +3,13 @@
 import sqlite3
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Any
+
+DB = sqlite3.Connection
+"""A connection that was opened with `isolation_level=None`."""
 
 
 @contextmanager
-def transaction(db: sqlite3.Connection) -> Iterator[None]:
+def transaction(db: DB) -> Iterator[None]:
     """Run a block atomically: commit if it finishes, roll back if it raises.
 
     Raises ValueError unless `db` is in autocommit mode.
@@ -25,15 +27,8 @@ def transaction(db: sqlite3.Connection) -> Iterator[None]:
         raise
 
 
-def require_autocommit(db: sqlite3.Connection) -> None:
+def require_autocommit(db: DB) -> None:
     """Raise ValueError if sqlite3 would start transactions that nothing commits."""
     autocommit = getattr(db, "autocommit", None) is True  # new in Python 3.12
     if db.isolation_level is not None and not autocommit:
         raise ValueError("open the connection with isolation_level=None")
-
-
-def query(db: sqlite3.Connection, sql: str, values: Any = ()) -> list[tuple[Any, ...]]:
-    """Run a statement and return its rows as tuples, whatever `db.row_factory` is."""
-    cursor = db.execute(sql, values)
-    cursor.row_factory = None
-    return cursor.fetchall()

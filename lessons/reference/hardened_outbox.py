@@ -1,7 +1,7 @@
 """An outbox relay that can run in parallel and survive bad messages.
 
-Checkout doesn't change: use `place_order_with_outbox` from outbox.py with the schema
-below. The relay adds three things:
+Checkout doesn't change: use `add_to_outbox` from outbox.py with the schema below.
+The relay adds three things:
 
 - It claims a batch of rows for a limited time, so that other relays skip them. If it
   crashes, the claim expires and the unsent rows are published under the same IDs.
@@ -13,24 +13,17 @@ No transaction is open during a publish, so a slow queue never blocks checkout.
 """
 
 import json
-import logging
-import sqlite3
-from collections.abc import AsyncGenerator, Awaitable, Generator
+from collections.abc import Awaitable
 from dataclasses import dataclass
 
 from .backoff import Backoff, exponential_backoff
-from .database import query, require_autocommit, transaction
-from .outbox import Publish, QueueUnreachable
-from .worker import error_text
+from .database import DB, require_autocommit, transaction
+from .outbox import Broker, QueueUnreachable
 
 SCHEMA = """
-CREATE TABLE orders (
-    id         INTEGER PRIMARY KEY,
-    email      TEXT NOT NULL,
-    total_kobo INTEGER NOT NULL
-);
 CREATE TABLE outbox (
     id               INTEGER PRIMARY KEY AUTOINCREMENT,
+    event_id         TEXT NOT NULL UNIQUE,
     type             TEXT NOT NULL,
     payload          TEXT NOT NULL,               -- JSON
     claimed_until_ms INTEGER NOT NULL DEFAULT 0,  -- when a relay's claim expires
@@ -38,15 +31,13 @@ CREATE TABLE outbox (
     attempts         INTEGER NOT NULL DEFAULT 0,
     last_error       TEXT,
     parked_at_ms     INTEGER,                     -- set after the last attempt
-    sent_at_ms       INTEGER
+    sent_at          TEXT                         -- NULL until published
 );
-CREATE INDEX unsent ON outbox (id) WHERE sent_at_ms IS NULL;
+CREATE INDEX unsent ON outbox (id) WHERE sent_at IS NULL;
 CREATE INDEX parked ON outbox (parked_at_ms) WHERE parked_at_ms IS NOT NULL;
 """
 
 DEFAULT_BACKOFF = exponential_backoff(base_ms=1_000, cap_ms=3_600_000)
-
-logger = logging.getLogger(__name__)
 
 
 @dataclass(frozen=True)
@@ -58,6 +49,7 @@ class OutboxRow:
     """
 
     id: int
+    event_id: str
     type: str
     payload: str  # JSON
     attempts: int
@@ -72,9 +64,9 @@ class ParkedStats:
     since_ms: int | None  # when the oldest one was parked
 
 
-def relay_outbox(
-    db: sqlite3.Connection,
-    publish: Publish,
+def relay(
+    db: DB,
+    queue: Broker,
     now_ms: int,
     *,
     batch_size: int = 100,
@@ -86,14 +78,14 @@ def relay_outbox(
 
     `claim_ms` must be longer than a batch takes, or another relay will repeat it.
     A rejected message is retried with backoff, by default for 13 hours. It is parked
-    after `max_attempts`, or sooner if `backoff` runs out of delays.
+    after `max_attempts`.
 
     A ConnectionError ends the run and is raised again. It counts against the message,
     which may have caused it, unless it is QueueUnreachable.
 
     A failure is only counted if the relay survives it and still holds the claim. A
     message that kills the relay, or whose publish hangs, is never parked, and blocks
-    the rows behind it in its batch. Give `publish` a timeout, and alert when the oldest
+    the rows behind it in its batch. Give `enqueue` a timeout, and alert when the oldest
     row that is neither sent nor parked stays the same for minutes. To park it by hand,
     run `UPDATE outbox SET parked_at_ms = unixepoch() * 1000 WHERE id = ...`.
     """
@@ -101,20 +93,18 @@ def relay_outbox(
     rows = claim_rows(db, now_ms, batch_size, claim_ms)
     for index, row in enumerate(rows):
         try:
-            result = publish(row.type, json.loads(row.payload), f"outbox-{row.id}")
-            if isinstance(result, Awaitable | Generator | AsyncGenerator):  # never ran
-                raise TypeError("publish must not be async or a generator")
+            result = queue.enqueue(row.type, json.loads(row.payload), row.event_id)
+            if isinstance(result, Awaitable):  # it never ran
+                raise TypeError("enqueue must not be async")
         except QueueUnreachable:
             release_rows(db, rows[index:])
             raise
         except Exception as error:
-            # SQLite can't store a lone surrogate, such as one from a bad file name.
-            reason = error_text(error).encode(errors="backslashreplace").decode()
-            delay_ms = _retry_delay_ms(row.attempts + 1, max_attempts, backoff)
-            if delay_ms is None:
-                park(db, row, reason, now_ms)
+            attempt = row.attempts + 1
+            if attempt >= max_attempts:
+                park(db, row, str(error), now_ms)
             else:
-                schedule_retry(db, row, reason, now_ms + delay_ms)
+                schedule_retry(db, row, str(error), now_ms + backoff(attempt))
             if isinstance(error, ConnectionError):  # the rest would probably fail too
                 release_rows(db, rows[index + 1 :])
                 raise
@@ -124,55 +114,40 @@ def relay_outbox(
     return published
 
 
-def _retry_delay_ms(attempt: int, max_attempts: int, backoff: Backoff) -> int | None:
-    """Return the delay after a failed attempt, or None if no retry follows it."""
-    if attempt >= max_attempts:
-        return None
-    try:
-        return backoff(attempt)
-    except LookupError:  # Raising would stop every run of the relay at this row.
-        logger.exception("the backoff has no delay after attempt %d", attempt)
-        return None
-
-
-def claim_rows(
-    db: sqlite3.Connection, now_ms: int, batch_size: int, claim_ms: int
-) -> list[OutboxRow]:
+def claim_rows(db: DB, now_ms: int, batch_size: int, claim_ms: int) -> list[OutboxRow]:
     """Reserve the oldest rows that are ready for `claim_ms`, and return them."""
     with transaction(db):
-        rows = query(
-            db,
+        rows = db.execute(
             """
             UPDATE outbox SET claimed_until_ms = :now_ms + :claim_ms
             WHERE id IN (
                 SELECT id FROM outbox
-                WHERE sent_at_ms IS NULL AND parked_at_ms IS NULL
+                WHERE sent_at IS NULL AND parked_at_ms IS NULL
                     AND claimed_until_ms <= :now_ms AND try_at_ms <= :now_ms
                 ORDER BY id
                 LIMIT :batch_size
             )
-            RETURNING id, type, payload, attempts, claimed_until_ms
+            RETURNING id, event_id, type, payload, attempts, claimed_until_ms
             """,
             {"now_ms": now_ms, "claim_ms": claim_ms, "batch_size": batch_size},
-        )
+        ).fetchall()
     # RETURNING doesn't guarantee any order.
     return sorted((OutboxRow(*row) for row in rows), key=lambda row: row.id)
 
 
-def mark_row_sent(db: sqlite3.Connection, row: OutboxRow, now_ms: int) -> None:
+def mark_row_sent(db: DB, row: OutboxRow, now_ms: int) -> None:
     """Record that a row was published, unless another relay already has."""
     db.execute(
         """
-        UPDATE outbox SET sent_at_ms = ?, attempts = attempts + 1
-        WHERE id = ? AND sent_at_ms IS NULL
+        UPDATE outbox
+        SET sent_at = datetime(? / 1000, 'unixepoch'), attempts = attempts + 1
+        WHERE id = ? AND sent_at IS NULL
         """,
         (now_ms, row.id),
     )
 
 
-def schedule_retry(
-    db: sqlite3.Connection, row: OutboxRow, error: str, try_at_ms: int
-) -> None:
+def schedule_retry(db: DB, row: OutboxRow, error: str, try_at_ms: int) -> None:
     """Record a failed attempt and release the row for a retry at `try_at_ms`."""
     db.execute(
         """
@@ -185,7 +160,7 @@ def schedule_retry(
     )
 
 
-def park(db: sqlite3.Connection, row: OutboxRow, error: str, now_ms: int) -> None:
+def park(db: DB, row: OutboxRow, error: str, now_ms: int) -> None:
     """Stop retrying a row until an operator requeues or discards it."""
     db.execute(
         """
@@ -198,7 +173,7 @@ def park(db: sqlite3.Connection, row: OutboxRow, error: str, now_ms: int) -> Non
     )
 
 
-def release_rows(db: sqlite3.Connection, rows: list[OutboxRow]) -> None:
+def release_rows(db: DB, rows: list[OutboxRow]) -> None:
     """Give up the claim on unpublished rows, so that the next run can take them."""
     with transaction(db):
         for row in rows:
@@ -211,16 +186,15 @@ def release_rows(db: sqlite3.Connection, rows: list[OutboxRow]) -> None:
             )
 
 
-def parked_stats(db: sqlite3.Connection) -> ParkedStats:
+def parked_stats(db: DB) -> ParkedStats:
     """Count the parked messages. Alert when there are any."""
-    [(count, since_ms)] = query(
-        db,
-        "SELECT count(*), min(parked_at_ms) FROM outbox WHERE parked_at_ms IS NOT NULL",
+    [(count, since_ms)] = db.execute(
+        "SELECT count(*), min(parked_at_ms) FROM outbox WHERE parked_at_ms IS NOT NULL"
     )
     return ParkedStats(count, since_ms)
 
 
-def requeue(db: sqlite3.Connection, id: int) -> bool:
+def requeue(db: DB, id: int) -> bool:
     """Retry a parked message from attempt 1. Returns False if it isn't parked."""
     require_autocommit(db)
     updated = db.execute(
@@ -233,7 +207,7 @@ def requeue(db: sqlite3.Connection, id: int) -> bool:
     return updated.rowcount == 1
 
 
-def discard(db: sqlite3.Connection, id: int) -> bool:
+def discard(db: DB, id: int) -> bool:
     """Delete a parked message. Returns False if it isn't parked."""
     require_autocommit(db)
     deleted = db.execute(
@@ -242,8 +216,11 @@ def discard(db: sqlite3.Connection, id: int) -> bool:
     return deleted.rowcount == 1
 
 
-def delete_sent(db: sqlite3.Connection, sent_before_ms: int) -> int:
+def delete_sent(db: DB, sent_before_ms: int) -> int:
     """Delete rows that were published before the given time, and return how many."""
     require_autocommit(db)
-    deleted = db.execute("DELETE FROM outbox WHERE sent_at_ms < ?", (sent_before_ms,))
+    deleted = db.execute(
+        "DELETE FROM outbox WHERE sent_at < datetime(? / 1000, 'unixepoch')",
+        (sent_before_ms,),
+    )
     return deleted.rowcount

@@ -53,16 +53,6 @@ class QueueOptions:
     visibility_ms: int  # the length of a lease, also called the visibility timeout
     backoff: Backoff
 
-    def __post_init__(self) -> None:
-        require_integer("max_attempts", self.max_attempts, minimum=1)
-        require_integer("visibility_ms", self.visibility_ms, minimum=1)
-
-    def retry_delay_ms(self, attempt: int) -> int:
-        """Call the backoff. Raises ValueError unless it returns an integer >= 0."""
-        delay_ms = self.backoff(attempt)
-        require_integer("the retry delay", delay_ms, minimum=0)
-        return delay_ms
-
 
 class JobQueue:
     """An in-memory queue that delivers each job at least once."""
@@ -111,16 +101,10 @@ class JobQueue:
             del self.jobs[job.id]
             self.dead.append(job)
             return "dead"
-        job.run_at_ms = self.clock.now() + self.options.retry_delay_ms(job.attempts)
+        job.run_at_ms = self.clock.now() + self.options.backoff(job.attempts)
         return "retry"
 
     @property
     def pending(self) -> int:
         """The number of jobs that are waiting, delayed or leased."""
         return len(self.jobs)
-
-
-def require_integer(name: str, value: object, minimum: int) -> None:
-    """Raise ValueError unless `value` is an integer of at least `minimum`."""
-    if type(value) is not int or value < minimum:
-        raise ValueError(f"{name} must be an integer >= {minimum}, got {value!r}")

@@ -59,4 +59,4 @@ def test_outbox_row_is_pending_until_the_commit(read):
 
 
 def test_fan_out_isolates_a_failing_subscriber(read):
-    assert read("/fan-out/queue-each?step=first-retry", "outcome") == "2 of 3 done"
+    assert read("/fan-out/queue-each?step=parcel", "outcome") == "1 of 3 done"

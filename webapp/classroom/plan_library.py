@@ -29,7 +29,7 @@ def read_bundled_plans() -> dict[str, str]:
 @cache
 def read_chapter_plans() -> dict[str, str]:
     """Return the text of the plan for each chapter that has a stage, by slug."""
-    return {chapter.slug: chapter_plans.write_plan(chapter) for chapter in contents.chapters() if chapter.scenes}
+    return {chapter.slug: chapter_plans.write_plan(chapter) for chapter in contents.lesson() if chapter.scenes}
 
 
 def read_offered_plans() -> dict[str, str]:

@@ -32,7 +32,8 @@ def page(name: str) -> str:
     files = reference_files.files()
     later_files = files[files.index(file) + 1 :]
     following = later_files[0] if later_files else None
-    return render_template("reference/file.html", file=file, lines=lines, following=following)
+    needs = reference_files.find_dependencies(file)
+    return render_template("reference/file.html", file=file, lines=lines, needs=needs, following=following)
 
 
 @bp.get("/reference/<name>/download")
@@ -44,10 +45,9 @@ def download(name: str) -> Response:
 
 @bp.get("/reference.zip")
 def download_all() -> Response:
-    """Serve all the files as a Python package named `reference`."""
+    """Serve all the files, with the README that says how to run the shop."""
     validate_query({})
-    sources = {file.path: excerpts.read_source(file.path) for file in reference_files.files()}
-    return downloads.send_zip("reference.zip", sources)
+    return downloads.send_zip("queue-lab-shop.zip", reference_files.read_archive())
 
 
 def _find_file(name: str) -> ReferenceFile:

@@ -80,6 +80,6 @@ class TimedMailer(Mailer):
     def __init__(self, recorder: Recorder) -> None:
         super().__init__(recorder, ConnectionError("mail provider: 503 Service Unavailable"))
 
-    def send_receipt(self, order: Mapping[str, Any]) -> None:
+    def send_receipt(self, order: Mapping[str, Any], idempotency_key: str | None = None) -> None:
         self.recorder.clock.advance(EMAIL_MS, EMAILING)
-        super().send_receipt(order)
+        super().send_receipt(order, idempotency_key)

@@ -16,10 +16,10 @@ class SlowMailer(Mailer):
         super().__init__(recorder)
         self.fails_next = fails_once
 
-    def send_receipt(self, order: Mapping[str, Any]) -> None:
+    def send_receipt(self, order: Mapping[str, Any], idempotency_key: str | None = None) -> None:
         self.recorder.clock.advance(EMAIL_MS, f"calls {self.name}")
         if self.fails_next:
             self.fails_next = False
             self.recorder.call_failed(self.name, "email the receipt", str(self.error))
             raise self.error
-        super().send_receipt(order)
+        super().send_receipt(order, idempotency_key)

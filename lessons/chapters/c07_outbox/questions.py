@@ -26,14 +26,14 @@ QUESTIONS = [
                 "Ada and Bola",
                 "The relay only reads the outbox table, and Ada's order has no row there.",
             ),
-            Answer(["Bola"], "Only Bola", "Bola's message was stored in the database. Ada's only existed in memory."),
+            Answer(["Bola"], "Only Bola", "Bola's event was stored in the database. Ada's only existed in memory."),
             Answer([], "Nobody", "Both publishes failed, but Bola's row is still unsent, so the relay tries it again."),
         ],
     ),
     Question(
         name="receipts-after-a-relay-crash",
         prompt=(
-            "The relay published Ada's message and crashed. The worker has since sent the receipt and acked the job. "
+            "The relay published Ada's event and crashed. The worker has since sent the receipt and acked the job. "
             "This queue forgets a job's ID at the ack. What does the restarted relay do?"
         ),
         scenario="relay-crash",
@@ -43,7 +43,7 @@ QUESTIONS = [
         choices=[
             Answer(
                 (0, 1),
-                "Nothing: the message was already published",
+                "Nothing: the event was already published",
                 "The relay crashed before it recorded that, so the row still looks unsent.",
             ),
             Answer(

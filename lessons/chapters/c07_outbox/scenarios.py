@@ -6,7 +6,7 @@ from lessons.authoring.queue_factory import make_queue
 from lessons.authoring.scenario import Comparison, Control, Scenario, Side, first, nth
 from lessons.chapters.c07_outbox import diagram, outcomes, programs, tables
 from lessons.chapters.c07_outbox.puzzle import PUZZLE
-from lessons.chapters.c07_outbox.services import Broker, Browser, ConcurrentOutbox
+from lessons.chapters.c07_outbox.services import ConcurrentOutbox
 from lessons.chapters.c07_outbox.settings import (
     DualWriteSettings,
     EnqueueFirstSettings,
@@ -19,28 +19,34 @@ from lessons.chapters.c07_outbox.settings import (
     RelayCrashSettings,
     TransactionSettings,
 )
-from lessons.reference import hardened_outbox, outbox
+from lessons.reference import hardened_outbox, orders, outbox
 from lessons.simulation import facts
 from lessons.simulation.recorder import Recorder
-from lessons.simulation.services import Mailer, PaymentProvider
+from lessons.simulation.services import Broker, Browser, Mailer, PaymentProvider
 
 
-def create_tables(recorder: Recorder, schema: str = outbox.SCHEMA) -> sqlite3.Connection:
+def create_tables(recorder: Recorder, outbox_schema: str = outbox.SCHEMA) -> sqlite3.Connection:
     db = recorder.connect()
-    db.executescript(schema)
+    db.executescript(orders.SCHEMA + outbox_schema)
     return db
+
+
+def save_with_event(db: sqlite3.Connection, order: orders.Order) -> None:
+    """Leave the tables as checkout would, before a run starts."""
+    orders.save_order(db, order)
+    outbox.add_to_outbox(db, "order-paid", order)
 
 
 def run_outage(settings: OutageSettings, recorder: Recorder) -> None:
     queue = make_queue(recorder)
-    broker = Broker(recorder, queue.enqueue)
+    broker = Broker(recorder, queue)
     broker.down_until({"none": 0, "brief": 2_000, "endless": None}[settings.outage])
     program = {
         "alone": programs.dual_write_only,
         "dual-write": programs.dual_write_and_outbox,
         "outbox": programs.outbox_for_both,
     }[settings.ada]
-    recorder.play(program, create_tables(recorder), queue, broker.publish, recorder.clock, Mailer(recorder))
+    recorder.play(program, create_tables(recorder), queue, broker, recorder.clock, Mailer(recorder))
 
 
 def run_dual_write(settings: DualWriteSettings, recorder: Recorder) -> None:
@@ -64,8 +70,7 @@ def run_arrangement(settings: FixSettings, recorder: Recorder) -> None:
 
 
 def run_payment(settings: PaySettings, recorder: Recorder) -> None:
-    schema = outbox.SCHEMA.replace("total_kobo INTEGER NOT NULL", "total_kobo INTEGER NOT NULL, paid DEFAULT FALSE")
-    db = recorder.faults.wrap(create_tables(recorder, schema))
+    db = recorder.faults.wrap(create_tables(recorder))
     card = recorder.faults.wrap(PaymentProvider(recorder))
     recorder.play(programs.click_until_confirmed, db, make_queue(recorder), card, Mailer(recorder), Browser(recorder))
 
@@ -80,23 +85,25 @@ def run_enqueue_first(settings: EnqueueFirstSettings, recorder: Recorder) -> Non
 def run_relay_crash(settings: RelayCrashSettings, recorder: Recorder) -> None:
     db = recorder.faults.wrap(create_tables(recorder))
     queue = recorder.faults.wrap(make_queue(recorder, settings.queue))
-    recorder.play(programs.restart_relay, db, queue, recorder.clock, Mailer(recorder), settings.worker == "quick")
+    worker = programs.send_receipts_with_key if settings.key else programs.send_receipts
+    is_quick = settings.worker == "quick"
+    recorder.play(programs.restart_relay, db, queue, recorder.clock, Mailer(recorder), worker, is_quick)
 
 
 def run_rejection(settings: RejectionSettings, recorder: Recorder) -> None:
     db = create_tables(recorder, hardened_outbox.SCHEMA)
     queue = make_queue(recorder)
-    outbox.place_order_with_outbox(db, **programs.ADA)
-    outbox.place_order_with_outbox(db, **programs.BOLA)
-    broker = Broker(recorder, queue.enqueue, too_large=("outbox-1",))
+    save_with_event(db, programs.ADA)
+    save_with_event(db, programs.BOLA)
+    broker = Broker(recorder, queue, too_large=("order-1001-paid",))
     recorder.play(programs.rejected_row, db, queue, broker, recorder.clock, Mailer(recorder), settings.operator)
 
 
 def run_held_row(settings: HeldRowSettings, recorder: Recorder) -> None:
     db = create_tables(recorder, hardened_outbox.SCHEMA)
     queue = recorder.faults.wrap(make_queue(recorder))
-    outbox.place_order_with_outbox(db, **programs.ADA)
-    relay = hardened_outbox.relay_outbox if settings.relay == "claims" else outbox.relay_outbox
+    save_with_event(db, programs.ADA)
+    relay = programs.relay_with_claims if settings.relay == "claims" else outbox.relay
     recorder.play(programs.order_between_relay_runs, db, queue, recorder.clock, Mailer(recorder), relay)
 
 
@@ -178,7 +185,7 @@ SCENARIOS = [
     Scenario(
         name="enqueue-first",
         title="Enqueue before saving",
-        intro="This checkout enqueues Ada's receipt first, and saves her order second.",
+        intro="This checkout publishes Ada's event first, and saves her order second.",
         Params=EnqueueFirstSettings,
         run=run_enqueue_first,
         diagram=diagram.draw_enqueue_first,
@@ -209,8 +216,8 @@ SCENARIOS = [
             "published-again": nth(2, facts.Enqueued),
             "duplicate-ignored": first(facts.DuplicateIgnored),
             "second-receipt": nth(2, facts.SideEffect),
+            "key-recognized": first(facts.Noted, topic="known key"),
         },
-        controls=[Control("worker")],
     ),
     Scenario(
         name="pay-again",
@@ -232,7 +239,7 @@ SCENARIOS = [
     Scenario(
         name="rejected-row",
         title="A row is rejected",
-        intro="Two messages are in the outbox, and Ada's is too large for the queue. The relay allows 2 attempts.",
+        intro="Two events are in the outbox, and Ada's is too large for the queue. The relay allows 2 attempts.",
         Params=RejectionSettings,
         run=run_rejection,
         diagram=diagram.draw_outbox,
@@ -249,7 +256,7 @@ SCENARIOS = [
     Scenario(
         name="held-row",
         title="A crash while holding a row",
-        intro="Ada's message is in the outbox, and Bola is about to order. There is only one relay.",
+        intro="Ada's event is in the outbox, and Bola is about to order. There is only one relay.",
         Params=HeldRowSettings,
         run=run_held_row,
         diagram=diagram.draw_relay,
@@ -281,7 +288,7 @@ SCENARIOS = [
 ]
 
 COMPARISON = Comparison(
-    "The queue is down when Ada orders. In the fixed run, her message is saved in the same transaction as her order.",
+    "The queue is down when Ada orders. In the fixed run, her event is saved in the same transaction as her order.",
     broken=Side("Dual write", "queue-down"),
     fixed=Side("Outbox", "queue-down", {"ada": "outbox"}),
 )

@@ -54,6 +54,7 @@ class RelayCrashSettings:
     worker: str = params.choice(
         "quick", {"quick": "Before the restart", "slow": "After the restart"}, label="Worker runs"
     )
+    key: bool = params.flag(False, label="Idempotency key", help="Whether the worker sends one with the receipt.")
     queue: str = queue_setting("The hardened queue remembers a job's ID for five minutes after its ack.")
 
 

@@ -48,9 +48,14 @@ def has_message(moment: Moment, order_id: int) -> bool:
     return is_enqueued or message_for(moment, order_id) is not None
 
 
+def is_published(moment: Moment, row: Row) -> bool:
+    """Return whether an outbox row's event has reached the queue."""
+    return bool(moment.steps(facts.Enqueued, job=row["event_id"]))
+
+
 def cursor(moment: Moment) -> int:
-    """Return the highest outbox ID that has been published, or 0."""
-    return max((id for id in rows(moment, "outbox") if moment.steps(facts.Enqueued, job=f"outbox-{id}")), default=0)
+    """Return the highest row ID in the outbox that has been published, or 0."""
+    return max((id for id, row in rows(moment, "outbox").items() if is_published(moment, row)), default=0)
 
 
 def caption(moment: Moment) -> str | None:
@@ -62,20 +67,20 @@ def caption(moment: Moment) -> str | None:
                 return f"{actor} inserts {customers(moment)[id]}'s order {id}. The row is pending until the commit."
             return f"{actor} saves {customers(moment)[id]}'s order {id} and commits."
         case facts.RowsWritten(table="outbox", verb="insert", rows=((_, id, _),)):
-            order_id = order_of(rows(moment, "outbox")[id])
+            event = _names(moment, [id])
             if moment.state.uncommitted:
-                return f"{actor} inserts outbox-{id}, the message for order {order_id}. It's pending until the commit."
+                return f"{actor} adds {event} to the outbox. The row is pending until the commit."
             if not moment.steps(facts.Noted, topic="insert"):
-                return f"{actor} saves outbox-{id}, the message for order {order_id}, and commits."
-            return f"The transaction for order {order_id} commits, so the relay can now see outbox-{id}."
+                return f"{actor} adds {event} to the outbox and commits."
+            return f"A transaction commits, so the relay can now see row {id}, which holds {event}."
         case facts.RowsWritten(table="outbox", verb="delete", rows=((_, id, _),)):
-            return f"{actor} discards outbox-{id}."
+            return f"{actor} discards {_names(moment.at(moment.number - 1), [id])}."
         case facts.RowsWritten(table="outbox", verb="update", rows=(_, *_)) as update:
             return f"{actor} {_describe_update(moment, update)}."
         case facts.Committed(actor="checkout"):
             saved = dict(moment.at(moment.number - 1).state.uncommitted.get("database", ()))
             if saved.keys() == {"orders", "outbox"}:
-                return f"Checkout commits. Order {saved['orders']} and its message are saved atomically."
+                return f"Checkout commits. Order {saved['orders']} and its event are saved atomically."
         case facts.Committed(actor="the relay", wrote=True):
             return f"{actor} commits its claim, so that other relays skip those rows."
         case facts.RowsRead(table="outbox") as query:
@@ -86,8 +91,8 @@ def caption(moment: Moment) -> str | None:
         case facts.RowsRead(table="orders"):
             saved_ids = join_names([str(id) for id in rows(moment, "orders")])
             return f"The program lists the saved orders: {saved_ids}."
-        case facts.Enqueued(actor="the relay"):
-            publishes = f"The relay publishes {moment.step.job} to the queue"
+        case facts.Enqueued():
+            publishes = f"{actor} publishes {moment.step.job} to the queue"
             is_repeat = len(moment.steps(facts.Enqueued, job=moment.step.job)) > 1
             if is_repeat:
                 return f"{publishes} again. The queue has forgotten that ID, so it adds a new job."
@@ -109,15 +114,15 @@ def payment_caption(moment: Moment) -> str | None:
                 return "Checkout finds that the order is already paid, so it doesn't charge the card."
             return "Checkout finds that the order isn't marked as paid."
         case facts.Committed(wrote=True):
-            return "Checkout commits. The paid order and its message are saved atomically."
+            return "Checkout commits. The paid order and its event are saved atomically."
     return caption(moment)
 
 
 def _describe_update(moment: Moment, update: facts.RowsWritten) -> str:
     ids = [id for _, id, _ in update.rows]
-    names = _names(ids)
+    names = _names(moment, ids)
     row = rows(moment, "outbox")[ids[0]]
-    if "sent_at_ms" in update.columns:
+    if "sent_at" in update.columns:
         return f"marks {names} as sent"
     if update.columns == ("claimed_until_ms",):
         return f"claims {names}"
@@ -130,13 +135,16 @@ def _describe_poll(moment: Moment, query: facts.RowsRead) -> str:
     outbox = rows(moment, "outbox")
     if query.actor == "the operator":
         parked = [id for id, row in outbox.items() if row["parked_at_ms"] is not None]
-        return f"checks for parked rows and finds {_names(parked)}"
+        return f"checks for parked rows and finds {_names(moment, parked)}"
     # The relay that keeps a cursor passes it to its query. The query for unsent rows has no parameters.
     if query.values:
         last_id = cursor(moment)
-        return f"polls for IDs above {last_id} and finds {_names([id for id in outbox if id > last_id])}"
-    return f"polls for unsent rows and finds {_names([id for id, row in outbox.items() if row['sent_at_ms'] is None])}"
+        return f"polls for row IDs above {last_id} and finds {_names(moment, [id for id in outbox if id > last_id])}"
+    unsent = [id for id, row in outbox.items() if row["sent_at"] is None]
+    return f"polls for unsent rows and finds {_names(moment, unsent)}"
 
 
-def _names(ids: list[int]) -> str:
-    return join_names([f"outbox-{id}" for id in ids]) or "nothing"
+def _names(moment: Moment, ids: list[int]) -> str:
+    """Name the events in these rows of the outbox."""
+    outbox = rows(moment, "outbox")
+    return join_names([outbox[id]["event_id"] for id in ids]) or "nothing"

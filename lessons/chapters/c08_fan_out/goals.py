@@ -1,15 +1,23 @@
 """The goal in the chapter on fan-out."""
 
+from lessons.authoring import shop
 from lessons.authoring.goals import Goal
+from lessons.authoring.moment import Moment
 from lessons.simulation import facts
+
+
+def is_parcel_lost_needlessly(end: Moment) -> bool:
+    warehouse_failures = end.steps(facts.CallFailed, service=shop.SUBSCRIBERS["warehouse"].target)
+    return not shop.effects(end, "warehouse") and not warehouse_failures
+
 
 GOALS = [
     Goal(
-        id="three-receipts",
-        title="Get Ada exactly three receipts.",
-        hint="A retry starts the job from its first line. Break a later line, for long enough to fail twice.",
-        explanation="A queue can only retry a whole job, so each attempt repeated the calls that had already worked.",
-        is_reached=lambda end: len(end.steps(facts.SideEffect, kind="receipt")) == 3,
-        solution={"subscriber": "loyalty", "duration_ms": 3_000},
+        id="lose-the-parcel",
+        title="Stop Ada's parcel without touching the warehouse.",
+        hint="Each attempt starts at the first line. What happens when the attempts run out?",
+        explanation="Every attempt failed at the email, so the job was dead-lettered before it reached the warehouse.",
+        is_reached=is_parcel_lost_needlessly,
+        solution={"subscriber": "email", "duration_ms": 60_000},
     ),
 ]

@@ -2,65 +2,57 @@
 
 from typing import cast
 
+from lessons.authoring import shop
 from lessons.authoring.moment import Moment
 from lessons.authoring.outcome import Outcome
-from lessons.chapters.c08_fan_out.services import ROLES
+from lessons.authoring.shop import SUBSCRIBERS
 from lessons.simulation import facts
 from lessons.simulation.durations import format_duration
-from lessons.simulation.narration import capitalize, join_names, plural, times
-from lessons.simulation.recording import Step
-
-
-def effects_by_subscriber(moment: Moment) -> dict[str, list[Step]]:
-    return {name: moment.steps(facts.SideEffect, kind=role.effect) for name, role in ROLES.items()}
+from lessons.simulation.narration import capitalize, join_names, plural
 
 
 def expect_each_once(moment: Moment) -> Outcome:
-    """Expect one receipt, one pick and one credit."""
-    effects = effects_by_subscriber(moment)
-    if repeated := {ROLES[name].effect: steps for name, steps in effects.items() if len(steps) > 1}:
-        counts = [plural(len(steps), effect) for effect, steps in repeated.items()]
-        evidence = (*next(iter(repeated.values())), *moment.steps(facts.CallFailed))
-        return Outcome(
-            "bad",
-            f"{counts[0]}, expected 1",
-            f"Ada placed one order, and it resulted in {join_names(counts)}.",
-            evidence,
-        )
+    """Expect Ada to get one receipt, one parcel and her points once."""
+    effects = {subscriber.effect: shop.effects(moment, name) for name, subscriber in SUBSCRIBERS.items()}
+    for effect, steps in effects.items():
+        if len(steps) > 1:
+            count = plural(len(steps), effect)
+            evidence = (*steps, *moment.steps(facts.CallFailed))
+            return Outcome("bad", f"{count}, expected 1", f"Ada placed one order, and got {count}.", evidence)
 
     done = tuple(step for steps in effects.values() for step in steps)
-    label = f"{len(done)} of {len(ROLES)} done"
+    label = f"{len(done)} of {len(effects)} done"
     if not moment.finished:
         return Outcome("pending", label, "The order is still being processed.", done)
-    if missing := [name for name, steps in effects.items() if not steps]:
-        dead = tuple(moment.steps(facts.DeadLettered))
-        return Outcome(
-            "bad", label, f"A job was dead-lettered, so {join_names(missing)} never handled the order.", dead
-        )
-    summary = "Each subscriber handled the event once."
-    if copies := len(moment.steps(facts.DuplicateIgnored)) // len(ROLES):
-        summary = f"The event was published {times(copies + 1)}, but each subscriber handled it once."
+    if missing := join_names([effect for effect, steps in effects.items() if not steps]):
+        if dead := moment.latest(facts.DeadLettered):
+            return Outcome("bad", label, f"A job was dead-lettered, so Ada is left without her {missing}.", (dead,))
+        summary = f"One worker took the only copy of the event, so Ada is left without her {missing}."
+        return Outcome("bad", label, summary, (*moment.steps(facts.Acked), *moment.steps(facts.PolledEmpty)))
+    summary = "Ada got one receipt, one parcel and her points."
+    if moment.steps(facts.Crashed):
+        summary = f"The event was published twice, but {summary}"
     return Outcome("good", label, summary, (*moment.steps(facts.DuplicateIgnored), *done))
 
 
 def expect_independence(moment: Moment) -> Outcome:
     """Expect each part to happen once, and the healthy subscribers not to wait for the one in trouble."""
     outcome = expect_each_once(moment)
-    if outcome.status != "good":
+    failures = moment.facts(facts.CallFailed)
+    if outcome.status != "good" or not failures:
         return outcome
-    done = {name: steps[0] for name, steps in effects_by_subscriber(moment).items()}
-    evidence = (*moment.steps(facts.CallFailed), *done.values())
-    troubled = [name for name, role in ROLES.items() if moment.steps(facts.CallFailed, service=role.service)]
-    if not troubled:
-        return Outcome("good", outcome.label, "Each service handled the order once.", evidence)
-
-    who = join_names(troubled)
-    finished_at = format_duration(max(done.pop(name).at_ms for name in troubled))
-    if delayed := [name for name, step in done.items() if step.at_ms]:
-        waited = format_duration(max(step.at_ms for step in done.values()))
-        summary = f"{capitalize(join_names(delayed))} had to wait {waited}, although only {who} was down."
-        return Outcome("bad", f"{plural(len(delayed), 'service')} held up", summary, evidence)
-    summary = f"{capitalize(who)} finished at {finished_at}. {capitalize(join_names(list(done)))} didn't have to wait."
+    down = failures[0].service
+    healthy = {
+        subscriber.effect: shop.effects(moment, name)[0]
+        for name, subscriber in SUBSCRIBERS.items()
+        if subscriber.target != down
+    }
+    evidence = (moment.steps(facts.CallFailed)[0], *healthy.values())
+    if delayed := [effect for effect, step in healthy.items() if step.at_ms]:
+        waited = format_duration(max(step.at_ms for step in healthy.values()))
+        summary = f"Ada's {join_names(delayed)} had to wait {waited}, although only {down} was down."
+        return Outcome("bad", f"{len(delayed)} of {len(SUBSCRIBERS)} held up", summary, evidence)
+    summary = f"{capitalize(down)} was down, but Ada's {join_names(list(healthy))} didn't have to wait."
     return Outcome("good", outcome.label, summary, evidence)
 
 

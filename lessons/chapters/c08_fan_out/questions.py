@@ -9,10 +9,6 @@ def count_jobs(run: Run) -> int:
     return len(run.end.steps(facts.Enqueued))
 
 
-def repeated_effects(run: Run) -> set[str]:
-    return {fact.kind for fact in run.end.facts(facts.SideEffect) if fact.count > 1}
-
-
 def statuses_shown(run: Run) -> list[str]:
     return [fact.key for fact in run.end.facts(facts.SideEffect)]
 
@@ -21,8 +17,8 @@ QUESTIONS = [
     Question(
         name="jobs-after-publishing-twice",
         prompt=(
-            "Each job's ID is built from the event's ID. The publish times out, so the relay repeats it before any "
-            "worker starts. How many jobs are there now?"
+            "Each job's ID is built from the event's ID. The relay crashes and publishes the event again before "
+            "any worker starts. How many jobs are there now?"
         ),
         scenario="published-twice",
         ask_at="published",
@@ -35,21 +31,22 @@ QUESTIONS = [
     ),
     Question(
         name="retrying-one-big-job",
-        prompt="The receipt is sent and the items are picked, but the loyalty call fails. What does the retry do?",
+        prompt="The receipt is sent, but the warehouse call fails. What does the retry do?",
         scenario="one-job",
+        settings={"subscriber": "warehouse", "idempotent": False},
         ask_at="first-failure",
-        reveal_at="second-pick",
-        answer=repeated_effects,
+        reveal_at="second-receipt",
+        answer=lambda run: len(run.end.steps(facts.SideEffect, kind="receipt")) > 1,
         choices=[
             Answer(
-                set(),
-                "It resumes at the loyalty call",
+                False,
+                "It resumes at the warehouse call",
                 "The queue doesn't know how far a job got, only that it failed.",
             ),
-            Answer({"receipt", "pick"}, "It makes all three calls again", "A queue can only retry a whole job."),
+            Answer(True, "It starts again with the receipt", "A queue can only retry a whole job."),
             Answer(
                 None,
-                "It skips loyalty and acks the job",
+                "It skips the warehouse and acks the job",
                 "A retry runs the same handler, and nothing tells it to skip a call.",
             ),
         ],
@@ -57,7 +54,7 @@ QUESTIONS = [
     Question(
         name="status-after-a-retry",
         prompt=(
-            "The relay enqueued “paid” and then “shipped”. “Paid” has failed once, and its retry will work. "
+            "The relay published “paid” and then “shipped”. “Paid” has failed once, and its retry will work. "
             "Which statuses does Ada's page show?"
         ),
         scenario="old-update",

@@ -1,105 +1,98 @@
 """The scenarios of the chapter on fan-out."""
 
-from dataclasses import dataclass
+from functools import partial
 
-from lessons.authoring import params
+from lessons.authoring import shop
 from lessons.authoring.moment import Moment
-from lessons.authoring.queue_factory import make_queue, queue_setting
+from lessons.authoring.queue_factory import make_queue
 from lessons.authoring.scenario import Comparison, Control, Scenario, Side, first, nth
 from lessons.chapters.c08_fan_out import diagram, outcomes, programs
-from lessons.chapters.c08_fan_out.services import ROLES, OrderPage, OrderService
+from lessons.chapters.c08_fan_out.services import OrderPage
+from lessons.chapters.c08_fan_out.settings import OneJobSettings, OutageSettings, PublishSettings, UpdateSettings
 from lessons.reference.backoff import exponential_backoff
-from lessons.reference.fan_out import Subscriber
+from lessons.reference.database import DB
+from lessons.reference.idempotent_consumer import credit_points
+from lessons.reference.orders import save_order
+from lessons.reference.outbox import add_to_outbox
+from lessons.reference.shop import pick_items, send_receipt
+from lessons.reference.worker import Worker
 from lessons.simulation import facts
-from lessons.simulation.durations import format_duration
-from lessons.simulation.narration import capitalize
+from lessons.simulation.faults import Fault
 from lessons.simulation.recorder import Recorder
-
-BACKOFF = exponential_backoff(1_000, 60_000)
-
-
-def make_subscribers(recorder: Recorder, kind: str = "basic") -> list[Subscriber]:
-    return [
-        Subscriber(name, role.job_type, make_queue(recorder, kind, name=name, backoff=BACKOFF))
-        for name, role in ROLES.items()
-    ]
+from lessons.simulation.services import Mailer, Service, Warehouse
+from lessons.simulation.shop import RecordedFulfillment, open_database, worker_name
 
 
-def make_services(recorder: Recorder) -> dict[str, OrderService]:
-    return {name: OrderService(recorder, role) for name, role in ROLES.items()}
+def open_with_paid_order(recorder: Recorder) -> DB:
+    """Return the shop's database as checkout leaves it, with Ada's event in the outbox."""
+    db = open_database(recorder, programs.ORDER)
+    save_order(db, programs.ORDER)
+    add_to_outbox(db, "order-paid", programs.ORDER)
+    return db
 
 
-@dataclass(frozen=True)
-class PublishSettings:
-    again: str = params.choice(
-        "now", {"never": "Never", "now": "Right away", "later": "After the acks"}, label="Publish again"
-    )
-    queue: str = queue_setting("The hardened queue remembers a job's ID for five minutes after its ack.")
+def ignore_log(line: str) -> None:
+    """Keep the workers' logs out of the output, which the lesson fixes."""
 
 
-def run_publish_twice(settings: PublishSettings, recorder: Recorder) -> None:
-    subscribers = make_subscribers(recorder, settings.queue)
-    recorder.play(programs.publish_an_event, subscribers, make_services(recorder), settings.again)
+def make_fulfillment(recorder: Recorder, db: DB) -> RecordedFulfillment:
+    # Without jitter, the retries fall on whole seconds, as they do for the single job.
+    return RecordedFulfillment(recorder, db, random=lambda: 1, log=ignore_log)
 
 
-@dataclass(frozen=True)
-class TroubleSettings:
-    subscriber: str = params.choice(
-        "loyalty", {"none": "None", **{name: name.capitalize() for name in ROLES}}, label="Outage"
-    )
-    duration_ms: int = params.duration("3s", low="1s", high="1m", label="Lasts", help="How long the outage lasts.")
+def run_publish(settings: PublishSettings, recorder: Recorder) -> None:
+    db = open_with_paid_order(recorder)
+    if settings.queues == "shared":
+        run_shared_queue(db, recorder)
+        return
+    if settings.again != "never":
+        recorder.faults.planned.append(Fault("crash", shop.RELAY, "before-update-outbox"))
+    recorder.play(programs.restart_relay, db, make_fulfillment(recorder, db), settings.again == "later")
 
 
-def make_troubled_services(settings: TroubleSettings, recorder: Recorder) -> dict[str, OrderService]:
-    services = make_services(recorder)
-    if settings.subscriber in services:
-        services[settings.subscriber].down_until(settings.duration_ms)
-    return services
+def run_shared_queue(db: DB, recorder: Recorder) -> None:
+    queue = make_queue(recorder)
+    handlers = {
+        "email": partial(send_receipt, Mailer(recorder)),
+        "warehouse": partial(pick_items, Warehouse(recorder)),
+        "loyalty": partial(credit_points, db),
+    }
+    workers = {
+        worker_name(name): Worker(queue, {"order-paid": handler}, recorder.clock, ignore_log)
+        for name, handler in handlers.items()
+    }
+    recorder.play(programs.share_a_queue, db, queue, workers)
 
 
-def run_queue_each(settings: TroubleSettings, recorder: Recorder) -> None:
-    recorder.play(programs.queue_each, make_subscribers(recorder), make_troubled_services(settings, recorder))
+def start_outage(settings: OutageSettings, recorder: Recorder) -> None:
+    if subscriber := shop.SUBSCRIBERS.get(settings.subscriber):
+        Service(recorder, subscriber.target).down_until(settings.duration_ms)
 
 
-def run_one_job(settings: TroubleSettings, recorder: Recorder) -> None:
-    queue = make_queue(recorder, backoff=BACKOFF)
-    recorder.play(programs.one_job, queue, make_troubled_services(settings, recorder))
+def run_queue_each(settings: OutageSettings, recorder: Recorder) -> None:
+    db = open_with_paid_order(recorder)
+    fulfillment = make_fulfillment(recorder, db)
+    start_outage(settings, recorder)
+    recorder.play(programs.publish_and_work, db, fulfillment.fan_out, fulfillment.processes)
 
 
-@dataclass(frozen=True)
-class UpdateSettings:
-    version_check: bool = params.flag(False, label="Check the version", help="Skip updates older than the page.")
+def run_one_job(settings: OneJobSettings, recorder: Recorder) -> None:
+    db = open_with_paid_order(recorder)
+    queue = make_queue(recorder, backoff=exponential_backoff(1_000, 60_000))
+    fulfill = programs.fulfill if settings.idempotent else programs.fulfill_naively
+    handler = partial(fulfill, db, Mailer(recorder), Warehouse(recorder))
+    worker = Worker(queue, {"order-paid": handler}, recorder.clock, ignore_log)
+    start_outage(settings, recorder)
+    recorder.play(programs.publish_and_work, db, queue, {diagram.WORKER: worker})
 
 
 def run_old_update(settings: UpdateSettings, recorder: Recorder) -> None:
-    handler = programs.apply_if_newer if settings.version_check else programs.apply_every_update
+    queue = make_queue(recorder)
     pages = {programs.ORDER["order_id"]: OrderPage(recorder)}
-    recorder.play(programs.two_updates, make_queue(recorder), pages, handler)
-
-
-def caption_fan_out(moment: Moment) -> str | None:
-    """Describe each job as a subscriber's copy of the event, instead of by its long ID."""
-    match fact := moment.fact:
-        case facts.Enqueued() if fact.job.queue == next(iter(ROLES)):
-            event = fact.job.id.partition(":")[0]
-            return f"{capitalize(fact.actor)} publishes {event}. A copy goes to the {fact.job.queue} queue."
-        case facts.Enqueued():
-            return f"Another copy goes to the {fact.job.queue} queue."
-        case facts.DuplicateIgnored():
-            return f"The {fact.job.queue} queue gets the event again. It recognizes the ID and ignores the duplicate."
-        case facts.Claimed():
-            again = " again" if fact.attempt > 1 else ""
-            return f"The {fact.job.queue} worker claims its job{again}."
-        case facts.Acked():
-            return f"The {fact.job.queue} worker acks its job."
-        case facts.PolledEmpty():
-            return f"The {fact.queue} worker polls, but no job is ready."
-        case facts.DeadLettered():
-            return f"Attempt {fact.attempt} was the last, so the {fact.job.queue} queue dead-letters its job."
-        case facts.RetryScheduled():
-            delay = format_duration(fact.run_at_ms - moment.now_ms)
-            return f"Attempt {fact.attempt} failed, so the {fact.job.queue} queue will retry its job in {delay}."
-    return None
+    apply = programs.apply_if_newer if settings.version_check else programs.apply_every_update
+    handlers = dict.fromkeys(["order-paid", "order-shipped"], partial(apply, pages))
+    worker = Worker(queue, handlers, recorder.clock, ignore_log)
+    recorder.play(programs.two_updates, queue, pages, {diagram.WORKER: worker})
 
 
 def caption_skipped_update(moment: Moment) -> str | None:
@@ -113,13 +106,16 @@ KEY_STEPS = {
     "published": nth(3, facts.Enqueued),
     "duplicates-ignored": nth(3, facts.DuplicateIgnored),
     "first-receipt": first(facts.SideEffect, kind="receipt"),
+    "second-receipt": nth(2, facts.SideEffect, kind="receipt"),
+    "key-recognized": first(facts.Noted, topic="known key"),
     "first-failure": first(facts.CallFailed),
     "first-retry": first(facts.RetryScheduled),
-    "second-receipt": nth(2, facts.SideEffect, kind="receipt"),
-    "second-pick": nth(2, facts.SideEffect, kind="pick"),
-    "points-credited": first(facts.SideEffect, kind="credit"),
+    "dead-letter": first(facts.DeadLettered),
+    "parcel": first(facts.SideEffect, kind="parcel"),
+    "points-credited": first(facts.RowsWritten, table="loyalty"),
+    "empty-poll": first(facts.PolledEmpty),
 }
-OUTAGE_CONTROLS = [Control("subscriber"), Control("duration", ["1s", "3s", "1m"])]
+OUTAGE_CONTROLS = [Control("subscriber"), Control("duration", ["3s", "1m"])]
 
 SCENARIOS = [
     Scenario(
@@ -127,19 +123,20 @@ SCENARIOS = [
         title="Publishing an event",
         intro="Ada has paid, and the event is in the outbox. Three subscribers need to know.",
         Params=PublishSettings,
-        run=run_publish_twice,
-        diagram=diagram.draw_queue_each,
-        caption=caption_fan_out,
+        run=run_publish,
+        diagram=diagram.draw_subscribers,
+        caption=shop.caption,
         outcome=outcomes.expect_each_once,
         key_steps=KEY_STEPS,
     ),
     Scenario(
         name="one-job",
         title="One job for all three",
-        intro="A single job calls all three services, one after another.",
-        Params=TroubleSettings,
+        intro="A single job does all three subscribers' work, one call after another.",
+        Params=OneJobSettings,
         run=run_one_job,
         diagram=diagram.draw_one_job,
+        caption=shop.caption,
         outcome=outcomes.expect_independence,
         key_steps=KEY_STEPS,
         controls=OUTAGE_CONTROLS,
@@ -148,10 +145,10 @@ SCENARIOS = [
         name="queue-each",
         title="A queue each",
         intro="Each subscriber has its own queue and its own worker.",
-        Params=TroubleSettings,
+        Params=OutageSettings,
         run=run_queue_each,
-        diagram=diagram.draw_queue_each,
-        caption=caption_fan_out,
+        diagram=diagram.draw_subscribers,
+        caption=shop.caption,
         outcome=outcomes.expect_independence,
         key_steps=KEY_STEPS,
         controls=OUTAGE_CONTROLS,
@@ -159,7 +156,7 @@ SCENARIOS = [
     Scenario(
         name="old-update",
         title="Two status updates",
-        intro="Ada's order is paid and then shipped. Each change is a job that updates her order page.",
+        intro="Ada's order is paid and then shipped. Each event updates her order page.",
         Params=UpdateSettings,
         run=run_old_update,
         diagram=diagram.draw_updates,
@@ -177,7 +174,7 @@ SCENARIOS = [
 ]
 
 COMPARISON = Comparison(
-    "The loyalty service is down for 3 s. In the fixed run, each subscriber has its own queue and retries on its own.",
+    "The mail provider is down for 3 s. In the fixed run, each subscriber has its own queue and retries on its own.",
     broken=Side("One job for all three", "one-job"),
     fixed=Side("A queue each", "queue-each"),
 )

@@ -1,52 +1,9 @@
-"""The three services that react to a paid order, and the page that shows the order's status."""
+"""The page that shows an order's status."""
 
 from collections.abc import Mapping
-from typing import Any, NamedTuple
+from typing import Any
 
-from lessons.reference.idempotent_consumer import points_for
 from lessons.simulation.recorder import Recorder
-from lessons.simulation.services import Service
-
-
-class Role(NamedTuple):
-    """One subscriber's task. `effect` is the kind of its side effect. `action` and `done` can use {points}."""
-
-    job_type: str
-    service: str
-    effect: str
-    action: str
-    done: str
-
-
-ROLES = {
-    "email": Role("send-receipt", "the mail provider", "receipt", "email Ada her receipt", "sends Ada her receipt"),
-    "warehouse": Role(
-        "pick-items",
-        "the warehouse",
-        "pick",
-        "send a pick request for Ada's items",
-        "sends a pick request for Ada's items",
-    ),
-    "loyalty": Role(
-        "credit-points", "the loyalty service", "credit", "credit {points} points", "credits Ada with {points} points"
-    ),
-}
-
-
-class OrderService(Service):
-    """The service behind one subscriber. `handled` counts its successful calls."""
-
-    def __init__(self, recorder: Recorder, role: Role) -> None:
-        super().__init__(recorder, role.service)
-        self.role = role
-        self.handled = 0
-
-    def handle(self, order: Mapping[str, Any]) -> None:
-        """Do this service's part of an order, which has an "order_id" and a "total_kobo"."""
-        points = points_for(order["total_kobo"])
-        self.check_up(self.role.action.format(points=points))
-        self.recorder.side_effect(self.role.effect, self.name, order["order_id"], self.role.done.format(points=points))
-        self.handled += 1
 
 
 class OrderPage:

@@ -1,1 +1,2 @@
-EXTRA_MINUTES = 4  # The time for three predictions and five questions, on top of the reading time.
+EXTRA_MINUTES = 3  # The time for five questions, on top of the reading time.
+IS_NUMBERED = False  # It has a stage, but it isn't one of the chapters.

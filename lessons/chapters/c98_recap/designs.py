@@ -82,41 +82,6 @@ CRASH_POINTS = {
 }
 
 
-class Cell(NamedTuple):
-    """A cell of the table that the learner predicts before seeing it. `reason` explains its result."""
-
-    crash: str
-    design: str
-    prompt: str
-    reason: str
-
-
-PREDICTED_CELLS = {
-    "relay": Cell(
-        "after-publish",
-        "outbox",
-        "The shop has an outbox, but its consumer isn't idempotent. The relay crashes before it marks the row as sent, "
-        "and the worker finishes the job before the relay restarts.",
-        "The row still looks unsent, so the restarted relay publishes it again. The queue forgot the job's ID at the "
-        "ack, and the consumer doesn't check for duplicates.",
-    ),
-    "worker": Cell(
-        "during-credit",
-        "idempotent-consumer",
-        "The consumer is idempotent. It records the message ID and adds the points, then crashes before the commit.",
-        "The crash rolls back both the ID and the points. The job was never acked, so it's delivered again, and the "
-        "consumer treats it as new.",
-    ),
-    "checkout": Cell(
-        "after-commit",
-        "idempotent-consumer",
-        "The consumer is idempotent, but there is no outbox. Checkout crashes just after it commits the order.",
-        "Checkout crashed before it enqueued the job, so there is nothing to deliver. An idempotent consumer can skip "
-        "a duplicate, but it can't recover a missing job.",
-    ),
-}
-
-
 @dataclass(frozen=True)
 class DesignSettings:
     design: str = params.choice("both", {name: design.title for name, design in DESIGNS.items()}, label="Design")

@@ -1,19 +1,64 @@
-"""The parts of seven ways to credit the loyalty points for an order."""
-
-import json
-from typing import Any
+"""The driver for the whole shop, and the parts of seven ways to credit an order."""
 
 from lessons.reference.database import transaction
-from lessons.reference.idempotent_consumer import add_points, mark_processed
-from lessons.reference.outbox import relay_outbox
-from lessons.simulation.program_helpers import now, run, run_until_idle
+from lessons.reference.idempotent_consumer import add_points, credit_points
+from lessons.reference.orders import Order, event_id, save_order
+from lessons.reference.outbox import QueueUnreachable, add_to_outbox, relay
+from lessons.reference.shop import pay
+from lessons.simulation.program_helpers import (
+    run,
+    run_ready_workers,
+    run_until_idle,
+    run_workers,
+)
 
-ORDER: dict[str, Any] = {
+ORDER: Order = {
     "order_id": 1001,
     "customer_id": 7,
     "email": "ada@example.com",
     "total_kobo": 2_042_500,
 }
+
+
+def run_shop(db, card, fulfillment, browser, order, clicks):
+    clock = fulfillment.clock
+    for _ in range(clicks):
+        if not click_until_confirmed(db, card, browser, clock, order):
+            return
+
+    wait_ms = 1_000
+    while not run_relay(db, fulfillment.fan_out):
+        run_ready_workers(fulfillment.processes)
+        clock.advance(wait_ms)
+        wait_ms *= 2
+    run_workers(fulfillment.processes)
+
+
+def click_until_confirmed(db, card, browser, clock, order):
+    """Return False if Ada gives up, because the payment provider failed three times."""
+    failures = 0
+    browser.click_pay()
+    while True:
+        try:
+            if not run("checkout", pay, db, card, order).crashed_at:
+                return True
+        except ConnectionError:
+            failures += 1
+            if failures == 3:
+                return False
+            clock.advance(2_000)
+        browser.click_pay(after_error=True)
+
+
+def run_relay(db, queue):
+    """Return whether the relay finished."""
+    try:
+        return not run("the relay", relay, db, queue).crashed_at
+    except QueueUnreachable:
+        return False
+
+
+# The designs in the crash table.
 
 
 def checkout_inline(db, queue, order):
@@ -25,24 +70,13 @@ def checkout_inline(db, queue, order):
 def checkout_then_enqueue(db, queue, order):
     with transaction(db):
         save_order(db, order)
-    queue.enqueue("credit-points", order, f"points-{order['order_id']}")
+    queue.enqueue("order-paid", order, event_id("order-paid", order))
 
 
 def checkout_with_outbox(db, queue, order):
     with transaction(db):
         save_order(db, order)
-        db.execute(
-            "INSERT INTO outbox (type, payload) VALUES (?, ?)",
-            ("credit-points", json.dumps(order)),
-        )
-
-
-def save_order(db, order):
-    db.execute("INSERT INTO orders VALUES (:order_id, :email, :total_kobo)", order)
-
-
-def relay(db, queue):
-    relay_outbox(db, queue.enqueue, now())
+        add_to_outbox(db, "order-paid", order)
 
 
 def work_without_ack(db, queue):
@@ -64,9 +98,7 @@ def work_then_ack(db, queue):
 
 def work_once_then_ack(db, queue):
     if job := queue.claim():
-        with transaction(db):
-            if mark_processed(db, job.id):
-                add_points(db, job.payload)
+        credit_points(db, job)
         queue.ack(job.token)
 
 

@@ -1,17 +1,34 @@
-"""The run behind every cell of the crash table."""
+"""The whole shop, and the run behind every cell of the crash table."""
 
+from dataclasses import replace
 from functools import cache
+from random import Random
 
 from lessons.authoring.queue_factory import make_queue
-from lessons.authoring.scenario import Scenario, first
-from lessons.chapters.c98_recap import diagram, outcomes, programs
+from lessons.authoring.scenario import Control, Scenario, first, nth
+from lessons.chapters.c98_recap import diagram, outcomes, programs, shop_diagram, shop_story
 from lessons.chapters.c98_recap.designs import CRASH_POINTS, DESIGNS, DesignSettings
-from lessons.reference import idempotent_consumer, outbox
+from lessons.chapters.c98_recap.settings import CHECKOUT, SERVICES, ShopSettings
 from lessons.reference.hardened_queue import HardenedQueue
 from lessons.reference.job_queue import JobQueue
 from lessons.simulation import facts
 from lessons.simulation.faults import Fault
 from lessons.simulation.recorder import Recorder
+from lessons.simulation.services import Browser, PaymentProvider, Service
+from lessons.simulation.shop import RecordedFulfillment, open_database
+
+
+def run_shop(settings: ShopSettings, recorder: Recorder) -> None:
+    order = programs.ORDER
+    if settings.address == "bad":
+        order = {**order, "email": "ada.example.com"}
+    db = open_database(recorder, order)
+    card = recorder.faults.wrap(PaymentProvider(recorder))
+    fulfillment = RecordedFulfillment(recorder, db, Random(1).random, log=recorder.print)
+    if service := SERVICES.get(settings.outage):
+        Service(recorder, service).down_until(settings.duration_ms)
+    clicks = 2 if settings.clicks == "twice" else 1
+    recorder.play(programs.run_shop, db, card, fulfillment, Browser(recorder), order, clicks)
 
 
 class DeletesOnClaim:
@@ -27,32 +44,63 @@ class DeletesOnClaim:
         return job
 
 
-def run(settings: DesignSettings, recorder: Recorder) -> None:
-    db = recorder.connect()
-    db.executescript(outbox.SCHEMA + idempotent_consumer.SCHEMA)
-    db.execute("INSERT INTO loyalty VALUES (?, 0)", (programs.ORDER["customer_id"],))
+def run_design(settings: DesignSettings, recorder: Recorder) -> None:
+    db = open_database(recorder, programs.ORDER)
     design = DESIGNS[settings.design]
     basic_queue = make_queue(recorder)
     queue = DeletesOnClaim(basic_queue) if design.worker is programs.work_without_ack else basic_queue
     if crash := CRASH_POINTS.get(settings.crash):
         recorder.faults.planned.append(Fault("crash", crash.process, crash.point))
-    recorder.play(programs.place_one_order, recorder.faults.wrap(db), recorder.faults.wrap(queue), design)
+    recorder.play(programs.place_one_order, db, recorder.faults.wrap(queue), design)
 
+
+SHOP = Scenario(
+    name="shop",
+    title="The whole shop",
+    intro="Ada is about to pay. She should be charged once, and get a receipt, a parcel and her points.",
+    Params=ShopSettings,
+    run=run_shop,
+    diagram=shop_diagram.draw,
+    outcome=shop_story.outcome,
+    caption=shop_story.caption,
+    key_steps={
+        "charge": first(facts.SideEffect, kind="charge"),
+        "second-click": nth(2, facts.Noted, topic="click"),
+        "commit": first(facts.Committed, actor=CHECKOUT),
+        "published": nth(3, facts.Enqueued),
+        "first-claim": first(facts.Claimed),
+        "receipt": first(facts.SideEffect, kind="receipt"),
+        "parcel": first(facts.SideEffect, kind="parcel"),
+        "points": first(facts.RowsWritten, table="loyalty"),
+        "crash": first(facts.Crashed),
+        "lease-expires": first(facts.LeaseExpired),
+        "key-recognized": first(facts.Noted, topic="known key"),
+        "duplicate-skipped": first(facts.RowsWritten, table="processed_messages", count=0),
+        "first-failure": first(facts.CallFailed),
+        "first-retry": first(facts.RetryScheduled),
+        "dead-letter": first(facts.DeadLettered),
+    },
+    controls=[Control("clicks"), Control("address")],
+)
 
 CRASH = Scenario(
     name="crash",
     title="Every place it can crash",
     intro=f"Ada places an order that should earn her {outcomes.EARNED} loyalty points.",
     Params=DesignSettings,
-    run=run,
+    run=run_design,
     diagram=diagram.draw,
     outcome=outcomes.outcome,
     caption=outcomes.caption,
     key_steps={"crash": first(facts.Crashed)},
 )
 
-SCENARIOS = [CRASH]
-STANDALONE = True  # The run gets a page of its own, which the recap links to instead of showing a stage.
+SCENARIOS = [
+    SHOP,
+    replace(SHOP, name="any-process", title="Crash any process", controls=[Control("process")]),
+    replace(SHOP, name="outage", title="An outage", controls=[Control("outage"), Control("duration", ["3s", "1m"])]),
+    CRASH,
+]
 
 
 @cache

@@ -4,7 +4,7 @@
 
 import sqlite3
 
-from lessons.reference.idempotent_consumer import SCHEMA, idempotent_credit
+from lessons.reference.idempotent_consumer import SCHEMA, credit_points
 from lessons.reference.job_queue import Job
 
 
@@ -13,10 +13,10 @@ def test_three_deliveries_credit_the_points_once():
     db.executescript(SCHEMA)
     db.execute("INSERT INTO loyalty VALUES (7, 0)")
     order = {"customer_id": 7, "total_kobo": 2_042_500}
-    job = Job("order-1001-paid", "credit-points", order, run_at_ms=0)
+    job = Job("order-1001-paid", "order-paid", order, run_at_ms=0)
 
     for _ in range(3):
-        idempotent_credit(db, job)
+        credit_points(db, job)
 
     assert db.execute("SELECT points FROM loyalty").fetchone() == (204,)
     db.close()

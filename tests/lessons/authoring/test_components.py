@@ -6,9 +6,9 @@ from lessons.authoring import components
 from lessons.catalog import contents
 
 
-@pytest.mark.parametrize(("service", "expected"), [("the mail provider", "active"), ("the warehouse", "plain")])
-def test_effect_wire_only_lights_up_for_its_own_service(service, expected):
-    moment = contents.scenario("fan-out/one-job").play().at("first-receipt")
+@pytest.mark.parametrize(("service", "expected"), [("the mail provider", "bad"), ("the warehouse", "plain")])
+def test_effect_wire_only_breaks_for_its_own_service(service, expected):
+    moment = contents.scenario("fan-out/one-job").play().at("first-failure")
     assert components.effect_wire(moment, "the worker", service, service=service).tone == expected
 
 

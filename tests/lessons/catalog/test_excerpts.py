@@ -28,7 +28,7 @@ def test_function_is_found_from_its_first_and_last_line():
 def test_dependencies_are_followed_transitively():
     found = excerpts.find_with_dependencies(FILE, excerpts.find_definition(FILE, "JobQueue.__init__").first_line)
 
-    assert {"QueueOptions", "require_integer"} <= {excerpt.name for excerpt in found[1:]}
+    assert {"Job", "Payload"} <= {excerpt.name for excerpt in found[1:]}
 
 
 def test_missing_source_is_an_error():

@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 from lessons.authoring import params
 from lessons.authoring.scenario import Run
 from lessons.catalog import contents, excerpts
+from lessons.chapters.c98_recap.settings import ShopSettings
 from lessons.reference import backoff, fan_out, idempotent_consumer, outbox
 from lessons.reference.job_queue import JobQueue
 from lessons.reference.worker import Worker
@@ -31,16 +32,20 @@ TAUGHT_FUNCTIONS = {
     "retries": [Worker.run_once, JobQueue.fail, backoff.exponential_backoff],
     "dead-letters": [Worker.run_once, JobQueue.fail],
     "redelivery": [JobQueue.claim, JobQueue.ack],
-    "idempotent-consumer": [idempotent_consumer.naive_credit, idempotent_consumer.idempotent_credit],
-    "outbox": [outbox.place_order_naive, outbox.place_order_with_outbox, outbox.relay_outbox],
-    "fan-out": [fan_out.publish],
+    "idempotent-consumer": [idempotent_consumer.credit_points],
+    "outbox": [outbox.add_to_outbox, outbox.relay],
+    "fan-out": [outbox.relay, fan_out.FanOut.enqueue],
 }
 """The reference functions that each chapter teaches. The first chapter teaches none."""
 LABEL_CHARACTER_WIDTH = 6
 """A low estimate of the width of a character in an arrow's label, in a diagram's units."""
 
 
-@CHAPTERS_WITH_STAGE
+@pytest.mark.parametrize(
+    "chapter",
+    [chapter for chapter in contents.chapters_with_stage() if chapter.slug != "recap"],
+    ids=lambda chapter: chapter.slug,
+)
 def test_first_scenario_prints_its_expected_output(chapter):
     output = chapter.scenarios[0].play().recording.output
     assert "".join(f"{line}\n" for line in output) == excerpts.read_source(f"{chapter.folder}/expected.txt")
@@ -112,8 +117,8 @@ def unfinished_work(run):
     jobs = [id for queue in end.state.queues for id in queue.by_id]
     outbox = end.state.by_table.get(("database", "outbox"))
     rows = [dict(zip(outbox.columns, row, strict=True)) for row in outbox.rows] if outbox else []
-    published = {fact.job.id for fact in end.facts(facts.Enqueued)}
-    return jobs + [id for row in rows if (id := f"outbox-{row['id']}") not in published]
+    published = {fact.job.id.partition(":")[0] for fact in end.facts(facts.Enqueued)}  # without the subscriber
+    return jobs + [row["event_id"] for row in rows if row["event_id"] not in published]
 
 
 def check_unfinished_work_is_mentioned(run):
@@ -121,7 +126,14 @@ def check_unfinished_work_is_mentioned(run):
         assert MENTIONS_UNFINISHED_WORK.search(run.caption("last")), (params.to_query(run.params), unfinished_work(run))
 
 
-@SCENARIOS
+@pytest.mark.parametrize(
+    "scenario",
+    [
+        # The whole shop has about a thousand combinations.
+        pytest.param(scenario, id=scenario.slug, marks=[pytest.mark.slow] if scenario.Params is ShopSettings else [])
+        for scenario in contents.scenarios()
+    ],
+)
 def test_no_run_ends_with_work_left_unless_it_says_so(scenario):
     """Tries every combination of the settings that have a list of choices, with every crash point."""
     choices = {

@@ -9,47 +9,46 @@ def play(name, **settings):
 
 
 def effect_times(run):
-    """Return the times, in seconds, of the receipts, the picks and the credits."""
-    kinds = ("receipt", "pick", "credit")
-    return [[step.at_ms / 1_000 for step in run.end.steps(facts.SideEffect, kind=kind)] for kind in kinds]
+    """Return the times, in seconds, of the receipts, the parcels and the credits."""
+    receipts = run.end.steps(facts.SideEffect, kind="receipt")
+    parcels = run.end.steps(facts.SideEffect, kind="parcel")
+    credits = run.end.steps(facts.RowsWritten, table="loyalty")
+    return [[step.at_ms / 1_000 for step in steps] for steps in (receipts, parcels, credits)]
 
 
-@pytest.mark.parametrize(
-    ("again", "queue", "count", "status"),
-    [("now", "basic", 1, "good"), ("later", "basic", 2, "bad"), ("later", "hardened", 1, "good")],
-)
-def test_publishing_again_is_harmless_while_the_queue_remembers_the_id(again, queue, count, status):
-    run = play("published-twice", again=again, queue=queue)
-    assert [len(times) for times in effect_times(run)] == [count] * 3
-    assert run.outcome().status == status
+def test_a_shared_queue_reaches_only_one_subscriber():
+    run = play("published-twice", queues="shared")
+    assert (effect_times(run), run.outcome().status) == ([[0], [], []], "bad")
 
 
-@pytest.mark.parametrize(
-    ("subscriber", "expected"),
-    [("email", [[3], [0], [0]]), ("warehouse", [[0], [3], [0]]), ("loyalty", [[0], [0], [3]])],
-)
+@pytest.mark.parametrize(("again", "jobs"), [("never", 3), ("now", 3), ("later", 6)])
+def test_publishing_again_is_harmless_even_once_the_queues_have_forgotten_the_ids(again, jobs):
+    run = play("published-twice", again=again)
+    assert len(run.end.steps(facts.Acked)) == jobs
+    assert (effect_times(run), run.outcome().status) == ([[0], [0], [0]], "good")
+
+
+@pytest.mark.parametrize(("subscriber", "expected"), [("email", [[3], [0], [0]]), ("warehouse", [[0], [3], [0]])])
 def test_separate_queues_confine_trouble_to_one_subscriber(subscriber, expected):
     run = play("queue-each", subscriber=subscriber)
-    assert effect_times(run) == expected
-    assert run.outcome().status == "good"
+    assert (effect_times(run), run.outcome().status) == (expected, "good")
 
 
-def test_retrying_one_big_job_repeats_the_parts_that_succeeded():
-    run = play("one-job")
-    assert effect_times(run) == [[0, 1, 3], [0, 1, 3], [3]]
-    assert run.outcome().status == "bad"
+def test_retrying_one_big_job_repeats_the_parts_that_are_not_idempotent():
+    run = play("one-job", subscriber="warehouse", idempotent=False)
+    assert (effect_times(run), run.outcome().status) == ([[0, 1, 3], [3], [3]], "bad")
 
 
-def test_an_outage_holds_up_the_rest_of_one_big_job():
-    run = play("one-job", subscriber="email")
-    assert effect_times(run) == [[3], [3], [3]]
-    assert run.outcome().status == "bad"
+@pytest.mark.parametrize(("subscriber", "expected"), [("email", [[3], [3], [3]]), ("warehouse", [[0], [3], [3]])])
+def test_an_outage_holds_up_the_rest_of_one_big_job(subscriber, expected):
+    run = play("one-job", subscriber=subscriber)
+    assert (effect_times(run), run.outcome().status) == (expected, "bad")
 
 
 def test_a_long_outage_dead_letters_only_that_subscribers_job():
     run = play("queue-each", duration_ms=60_000)
-    assert effect_times(run) == [[0], [0], []]
-    assert [step.job for step in run.end.steps(facts.DeadLettered)] == ["order-1001-paid:loyalty"]
+    assert effect_times(run) == [[], [0], [0]]
+    assert [step.job for step in run.end.steps(facts.DeadLettered)] == ["order-1001-paid:email"]
 
 
 @pytest.mark.parametrize(
@@ -63,5 +62,5 @@ def test_a_retried_update_overwrites_a_newer_one_unless_versions_are_checked(che
 
 def test_the_diagram_highlights_only_the_service_being_called():
     run = play("one-job")
-    wires = run.scenario.diagram(run.at("second-pick")).wires
+    wires = run.scenario.diagram(run.at("parcel")).wires
     assert [wire.target for wire in wires if wire.tone == "active"] == ["the warehouse"]

@@ -35,7 +35,7 @@ def test_the_order_and_its_message_are_pending_until_the_commit():
         boxes = run.scenario.diagram(run.at(step)).boxes
         return [card.label for box in boxes for card in box.cards if card.tone == "pending"]
 
-    assert (pending("rows-pending"), pending("commit")) == (["1002", "outbox-1"], [])
+    assert (pending("rows-pending"), pending("commit")) == (["1002", "order-1002-paid"], [])
 
 
 @pytest.mark.parametrize(
@@ -55,6 +55,7 @@ def test_a_job_enqueued_before_its_order_needs_a_retry():
 
 def test_a_relay_crash_duplicates_a_receipt_once_the_queue_has_forgotten_the_id():
     assert recipients("outbox/relay-crash") == ["Ada", "Ada"]
+    assert recipients("outbox/relay-crash", key=True) == ["Ada"]
     assert recipients("outbox/relay-crash", worker="slow") == ["Ada"]
     assert recipients("outbox/relay-crash", queue="hardened") == ["Ada"]
 

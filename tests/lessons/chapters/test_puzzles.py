@@ -54,7 +54,7 @@ class Model:
             "add_points": lambda db, payload: self.call(self.rows, "points"),
             "save_order": lambda db, order: self.call(self.rows, "order"),
             "add_to_outbox": lambda db, type, order: self.call(self.rows, "message"),
-            "enqueue_receipt": lambda queue, order: self.call(self.sent, "job"),
+            "publish": lambda queue, type, order: self.call(self.sent, "job"),
         }
         defined = {}
         exec(source, helpers, defined)

@@ -1,10 +1,13 @@
-"""The recap's table of every place that a design can crash."""
+"""The recap's whole shop, and its table of every place that a design can crash."""
 
 import pytest
 
 from lessons.catalog import contents
 from lessons.chapters.c98_recap.designs import CRASH_POINTS, DESIGNS
 from lessons.chapters.c98_recap.scenarios import crash_table
+from lessons.chapters.c98_recap.settings import PROCESSES, SERVICES
+from lessons.simulation import facts
+from lessons.simulation.services import Service
 from webapp.stage.svg import render_diagram
 
 
@@ -55,5 +58,47 @@ def test_every_step_has_a_caption_an_outcome_and_a_diagram(design):
         assert render_diagram(run.scenario.diagram(run.at(number)))
 
 
-def test_the_recap_has_no_stage():
-    assert contents.chapter("recap") not in contents.chapters_with_stage()
+def count_effects(run):
+    """Return Ada's charges, receipts, parcels and points, without the outcome's own functions."""
+    kinds = [effect.kind for effect in run.end.facts(facts.SideEffect)]
+    [(_, points)] = run.end.state.by_table["database", "loyalty"].rows
+    return kinds.count("charge"), kinds.count("receipt"), kinds.count("parcel"), points
+
+
+def play_every_crash(**settings):
+    shop = contents.scenario("recap")
+    for process in PROCESSES:
+        points = shop.crash_points(shop.Params(process=process, **settings))
+        yield from (shop.play(process=process, crash=point.name, **settings) for point in points)
+
+
+@pytest.mark.parametrize("outage", ["none", *(pytest.param(name, marks=pytest.mark.slow) for name in SERVICES)])
+def test_the_whole_shop_survives_every_crash_and_a_short_outage(outage):
+    runs = list(play_every_crash(outage=outage))
+
+    assert {run.end.facts(facts.Crashed)[0].actor for run in runs} == set(PROCESSES.values())
+    assert {(count_effects(run), run.outcome().status) for run in runs} == {((1, 1, 1, 204), "good")}
+
+
+@pytest.mark.parametrize(
+    ("settings", "effects", "status", "label"),
+    [
+        ({"clicks": "twice"}, (1, 1, 1, 204), "good", "4 of 4 done"),
+        ({"address": "bad"}, (1, 0, 1, 204), "bad", "1 dead letter"),
+        ({"outage": "card"}, (1, 1, 1, 204), "good", "4 of 4 done"),
+        ({"outage": "card", "duration_ms": 60_000}, (0, 0, 0, 0), "bad", "Not paid"),
+        ({"outage": "queue", "duration_ms": 60_000}, (1, 1, 1, 204), "good", "4 of 4 done"),
+        ({"outage": "email"}, (1, 1, 1, 204), "good", "4 of 4 done"),
+        ({"outage": "email", "duration_ms": 60_000}, (1, 0, 1, 204), "bad", "1 dead letter"),
+        ({"outage": "warehouse", "duration_ms": 60_000, "address": "bad"}, (1, 0, 0, 204), "bad", "2 dead letters"),
+    ],
+)
+def test_the_whole_shops_outcome_says_what_ada_got(settings, effects, status, label):
+    run = contents.scenario("recap").play(**settings)
+    assert (count_effects(run), run.outcome().status, run.outcome().label) == (effects, status, label)
+
+
+def test_the_outcome_notices_a_duplicate(monkeypatch):
+    monkeypatch.setattr(Service, "is_repeat", lambda self, key: False)
+    run = contents.scenario("recap").play(process="email", crash="before-ack")
+    assert (run.outcome().status, run.outcome().label) == ("bad", "Duplicate")

@@ -58,7 +58,7 @@ def variants(scenario: Scenario) -> Iterator[object]:
             yield from (replace(scene.params, **goal.solution) for goal in scene.goals)
             if scene.offers_crashes:
                 yield from (replace(scene.params, crash=point.name) for point in scenario.crash_points(scene.params))
-    if scenario.chapter_slug == "recap":
+    if scenario.slug == "recap/crash":
         yield from (scenario.Params(design=design) for design, _ in fields["design"].kind.options)
     for control in scenario.controls:
         field = fields[control.setting]

@@ -10,12 +10,6 @@ def test_manual_clock_starts_at_zero_and_moves_when_advanced(clock):
     assert clock.now() == 750
 
 
-@pytest.mark.parametrize("ms", [-1, 0.5, None])
-def test_manual_clock_rejects_negative_and_fractional_steps(clock, ms):
-    with pytest.raises(ValueError, match="ms"):
-        clock.advance(ms)
-
-
 def test_system_clock_returns_milliseconds(monkeypatch):
     monkeypatch.setattr("time.time_ns", lambda: 1_800_000_000_123_999_999)
     assert SystemClock().now() == 1_800_000_000_123

@@ -1,40 +1,37 @@
 import pytest
 
-from lessons.reference.fan_out import Subscriber, publish
+from lessons.reference.fan_out import FanOut
 
-EVENT = ("order-1001-paid", {"order_id": 1001})
+EVENT = ("order-paid", {"order_id": 1001}, "order-1001-paid")
 
 
 @pytest.fixture
-def subscribers(make_queue):
-    return [Subscriber(name, f"{name}-job", make_queue()) for name in ("email", "loyalty", "warehouse")]
+def fan_out(make_queue):
+    fan_out = FanOut()
+    for name in ("email", "loyalty", "warehouse"):
+        fan_out.subscribe(name, make_queue())
+    return fan_out
 
 
-def test_each_subscriber_gets_its_own_job_once(subscribers):
+def test_each_subscriber_gets_its_own_job_once(fan_out):
     for _ in range(2):
-        job_ids = publish(*EVENT, subscribers)
-    assert job_ids == ["order-1001-paid:email", "order-1001-paid:loyalty", "order-1001-paid:warehouse"]
-    for subscriber in subscribers:
-        jobs = subscriber.queue.jobs.values()
-        assert [(job.type, job.payload) for job in jobs] == [(subscriber.job_type, {"order_id": 1001})]
+        fan_out.enqueue(*EVENT)
 
-
-def test_subscribers_can_share_a_queue(make_queue):
-    queue = make_queue()
-    publish(*EVENT, [Subscriber(name, "notify", queue) for name in ("email", "sms")])
-    assert queue.pending == 2
+    for name, queue in fan_out.queues.items():
+        jobs = [(job.type, job.payload, job.id) for job in queue.jobs.values()]
+        assert jobs == [("order-paid", {"order_id": 1001}, f"order-1001-paid:{name}")]
 
 
 @pytest.mark.parametrize("outcome", ["leased", "done", "dead"])
-def test_retried_publish_reaches_the_remaining_subscribers(subscribers, outcome):
-    email = subscribers[0].queue
-    publish(*EVENT, subscribers[:1])  # the publisher crashed after the first subscriber
+def test_retried_publish_reaches_the_remaining_subscribers(fan_out, outcome):
+    email, *others = fan_out.queues.values()
+    email.enqueue("order-paid", {"order_id": 1001}, "order-1001-paid:email")  # The relay crashed after this copy.
     token = email.claim().token
     if outcome == "done":
         email.ack(token)
     elif outcome == "dead":
         email.fail(token, "invalid address", permanent=True)
 
-    publish(*EVENT, subscribers)
+    fan_out.enqueue(*EVENT)
 
-    assert [subscriber.queue.pending for subscriber in subscribers[1:]] == [1, 1]
+    assert [queue.pending for queue in others] == [1, 1]

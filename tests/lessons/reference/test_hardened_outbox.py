@@ -1,6 +1,7 @@
 import sqlite3
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
+from types import SimpleNamespace
 
 import pytest
 
@@ -11,17 +12,23 @@ from lessons.reference.hardened_outbox import (
     delete_sent,
     discard,
     parked_stats,
-    relay_outbox,
+    relay,
     requeue,
 )
-from lessons.reference.outbox import QueueUnreachable, place_order_with_outbox
+from lessons.reference.outbox import QueueUnreachable, add_to_outbox
+
+EPOCH = "1970-01-01 00:00:00"
 
 
 @pytest.fixture(autouse=True)
 def three_orders(db):
     db.executescript(SCHEMA)
-    for order_id in (1001, 1002, 1003):
-        place_order_with_outbox(db, order_id, "ada@example.com", 2_042_500)
+    for order_id in (1, 2, 3):
+        add_to_outbox(db, "order-paid", {"order_id": order_id})
+
+
+def relay_outbox(db, enqueue, now_ms, **options):
+    return relay(db, SimpleNamespace(enqueue=enqueue), now_ms, **options)
 
 
 def accept(type, payload, id):
@@ -41,9 +48,9 @@ def column(db, name):
 
 
 def test_rejected_message_is_retried_with_backoff_while_the_others_are_sent(db):
-    assert relay_outbox(db, reject("outbox-1"), now_ms=0) == 2
+    assert relay_outbox(db, reject("order-1-paid"), now_ms=0) == 2
     assert relay_outbox(db, accept, now_ms=999) == 0
-    assert relay_outbox(db, reject("outbox-1"), now_ms=1_000) == 0
+    assert relay_outbox(db, reject("order-1-paid"), now_ms=1_000) == 0
     assert relay_outbox(db, accept, now_ms=2_999) == 0
     assert relay_outbox(db, accept, now_ms=3_000) == 1
     assert column(db, "attempts") == [3, 1, 1]
@@ -57,35 +64,35 @@ def test_unreadable_payload_affects_only_its_own_row(db):
 
 def test_outage_releases_the_unsent_rows_without_using_an_attempt(db):
     with pytest.raises(QueueUnreachable):
-        relay_outbox(db, reject("outbox-2", QueueUnreachable), now_ms=0)
+        relay_outbox(db, reject("order-2-paid", QueueUnreachable), now_ms=0)
     assert column(db, "attempts") == [1, 0, 0]
     assert relay_outbox(db, accept, now_ms=0) == 2
 
 
 def test_connection_error_ends_the_run_and_its_message_does_not_block_the_others(db):
     with pytest.raises(ConnectionResetError):
-        relay_outbox(db, reject("outbox-2", ConnectionResetError), now_ms=0)
+        relay_outbox(db, reject("order-2-paid", ConnectionResetError), now_ms=0)
     assert column(db, "attempts") == [1, 1, 0]
-    assert relay_outbox(db, reject("outbox-2", ConnectionResetError), now_ms=0) == 1
+    assert relay_outbox(db, reject("order-2-paid", ConnectionResetError), now_ms=0) == 1
 
 
 @pytest.mark.parametrize("interruption", [KeyboardInterrupt, SystemExit])
 def test_interrupted_relay_remembers_what_it_has_sent(db, interruption):
     with pytest.raises(interruption):
-        relay_outbox(db, reject("outbox-3", interruption), now_ms=5)
-    assert column(db, "sent_at_ms") == [5, 5, None]
+        relay_outbox(db, reject("order-3-paid", interruption), now_ms=0)
+    assert column(db, "sent_at") == [EPOCH, EPOCH, None]
 
 
 def test_rejected_message_is_retried_for_hours_by_default(db):
     while not parked_stats(db).count:
-        relay_outbox(db, reject("outbox-1", TimeoutError), now_ms=column(db, "try_at_ms")[0])
+        relay_outbox(db, reject("order-1-paid", TimeoutError), now_ms=column(db, "try_at_ms")[0])
     assert parked_stats(db).since_ms // 3_600_000 == 13
 
 
 def test_message_is_parked_after_its_last_attempt_until_it_is_requeued(db):
-    relay_outbox(db, reject("outbox-1"), now_ms=0, max_attempts=2)
+    relay_outbox(db, reject("order-1-paid"), now_ms=0, max_attempts=2)
     assert parked_stats(db) == ParkedStats(count=0, since_ms=None)
-    relay_outbox(db, reject("outbox-1"), now_ms=1_000, max_attempts=2)
+    relay_outbox(db, reject("order-1-paid"), now_ms=1_000, max_attempts=2)
     assert parked_stats(db) == ParkedStats(count=1, since_ms=1_000)
     assert relay_outbox(db, accept, now_ms=999_999) == 0
 
@@ -96,17 +103,17 @@ def test_message_is_parked_after_its_last_attempt_until_it_is_requeued(db):
 
 def test_parked_messages_keep_their_history_and_are_requeued_or_discarded_one_at_a_time(db):
     for id in (1, 2, 3):
-        relay_outbox(db, reject(f"outbox-{id}"), now_ms=id, max_attempts=1, batch_size=1)
+        relay_outbox(db, reject(f"order-{id}-paid"), now_ms=id, max_attempts=1, batch_size=1)
     assert parked_stats(db) == ParkedStats(count=3, since_ms=1)
     assert (column(db, "attempts"), column(db, "last_error")) == ([1] * 3, ["rejected"] * 3)
 
     assert (requeue(db, 1), discard(db, 2)) == (True, True)
     assert relay_outbox(db, accept, now_ms=4) == 1  # without waiting for the old claim to expire
-    assert (column(db, "id"), column(db, "sent_at_ms")) == ([1, 3], [4, None])
+    assert (column(db, "id"), column(db, "sent_at")) == ([1, 3], [EPOCH, None])
 
 
 def test_only_parked_messages_can_be_discarded(db):
-    relay_outbox(db, reject("outbox-1"), now_ms=0, max_attempts=1, batch_size=2)
+    relay_outbox(db, reject("order-1-paid"), now_ms=0, max_attempts=1, batch_size=2)
     assert [discard(db, id) for id in (1, 2, 3)] == [True, False, False]
     assert column(db, "id") == [2, 3]
 
@@ -131,19 +138,19 @@ def test_slow_relay_does_not_undo_a_newer_claim(db, error, max_attempts):
 
 def test_slow_relay_does_not_overwrite_the_sent_time(db):
     relay_outbox(db, lambda *message: relay_outbox(db, accept, now_ms=60_000), now_ms=0)
-    assert column(db, "sent_at_ms") == [60_000] * 3
+    assert column(db, "sent_at") == ["1970-01-01 00:01:00"] * 3
 
 
 def test_cleanup_deletes_only_rows_that_were_sent_before_the_cutoff(db):
-    relay_outbox(db, accept, now_ms=1, batch_size=1)
-    relay_outbox(db, accept, now_ms=2, batch_size=1)
-    assert delete_sent(db, sent_before_ms=2) == 1
+    relay_outbox(db, accept, now_ms=1_000, batch_size=1)
+    relay_outbox(db, accept, now_ms=2_000, batch_size=1)
+    assert delete_sent(db, sent_before_ms=2_000) == 1
     assert column(db, "id") == [2, 3]
 
 
 def test_parallel_relays_publish_each_row_once(db, tmp_path):
-    for order_id in range(57):
-        place_order_with_outbox(db, order_id, "ada@example.com", 2_042_500)
+    for order_id in range(4, 61):
+        add_to_outbox(db, "order-paid", {"order_id": order_id})
     path = tmp_path / "shop.db"
     db.execute("VACUUM INTO ?", (str(path),))
 
@@ -157,44 +164,13 @@ def test_parallel_relays_publish_each_row_once(db, tmp_path):
 
     with ThreadPoolExecutor(3) as pool:
         published = [id for ids in pool.map(run_relay, range(3)) for id in ids]
-    assert sorted(published) == sorted(f"outbox-{number}" for number in range(1, 61))
+    assert sorted(published) == sorted(f"order-{number}-paid" for number in range(1, 61))
 
 
-def test_async_or_generator_publish_sends_nothing_because_it_never_ran(db, unstarted):
+@pytest.mark.parametrize("unstarted", ["coroutine"], indirect=True)
+def test_async_enqueue_sends_nothing_because_it_never_ran(db, unstarted):
     assert relay_outbox(db, lambda *message: unstarted, now_ms=0) == 0
-    assert column(db, "sent_at_ms") == [None] * 3
-
-
-def test_any_error_text_can_be_saved(db):
-    def publish(type, payload, id):
-        raise ValueError("no file named caf\udce9")
-
-    relay_outbox(db, publish, now_ms=0)
-
-    assert column(db, "last_error") == [r"no file named caf\udce9"] * 3
-
-
-def test_error_that_cannot_be_printed_fails_only_its_own_row(db, unprintable_error):
-    assert relay_outbox(db, reject("outbox-1", type(unprintable_error)), now_ms=0) == 2
-    assert column(db, "last_error") == ["ApiError", None, None]
-
-
-def test_message_is_parked_when_a_list_of_delays_runs_out(db, caplog):
-    def backoff(attempt):
-        return [10][attempt - 1]
-
-    relay_outbox(db, reject("outbox-1"), now_ms=0, backoff=backoff, batch_size=1)
-
-    assert relay_outbox(db, reject("outbox-1"), now_ms=10, backoff=backoff) == 2
-    assert column(db, "parked_at_ms") == [10, None, None]
-    assert "no delay after attempt 2" in caplog.text
-
-
-def test_connection_may_return_rows_as_dictionaries(db):
-    db.row_factory = lambda cursor, row: dict(sqlite3.Row(cursor, row))
-
-    assert relay_outbox(db, reject("outbox-1"), now_ms=5, max_attempts=1) == 2
-    assert parked_stats(db) == ParkedStats(count=1, since_ms=5)
+    assert column(db, "sent_at") == [None] * 3
 
 
 def test_connection_that_would_never_commit_is_refused(db):

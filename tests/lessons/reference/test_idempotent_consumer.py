@@ -3,15 +3,14 @@ import pytest
 from lessons.reference.idempotent_consumer import (
     SCHEMA,
     UnknownCustomer,
-    idempotent_credit,
-    naive_credit,
+    credit_points,
     points_for,
 )
 from lessons.reference.job_queue import Job
 
 
 def payment(id, customer_id):
-    return Job(id, "credit-points", {"customer_id": customer_id, "total_kobo": 2_042_500}, run_at_ms=0)
+    return Job(id, "order-paid", {"customer_id": customer_id, "total_kobo": 2_042_500}, run_at_ms=0)
 
 
 MESSAGE = payment("order-1001-paid", customer_id=7)
@@ -30,26 +29,23 @@ def test_points_are_rounded_down():
     assert [points_for(kobo) for kobo in (9_999, 10_000, 19_999)] == [0, 1, 1]
 
 
-def test_naive_consumer_credits_a_duplicate(db):
-    assert [naive_credit(db, MESSAGE) for _ in range(2)] == ["credited", "credited"]
-    assert balances(db) == {7: 408, 8: 0}
-
-
 def test_idempotent_consumer_skips_a_duplicate(db):
-    assert [idempotent_credit(db, MESSAGE) for _ in range(2)] == ["credited", "duplicate, skipped"]
+    for _ in range(2):
+        credit_points(db, MESSAGE)
     assert balances(db) == {7: 204, 8: 0}
     assert db.execute("SELECT message_id FROM processed_messages").fetchall() == [("order-1001-paid",)]
 
 
 def test_identical_order_with_a_new_id_is_credited(db):
-    idempotent_credit(db, MESSAGE)
-    idempotent_credit(db, payment("order-1002-paid", customer_id=7))
+    credit_points(db, MESSAGE)
+    credit_points(db, payment("order-1002-paid", customer_id=7))
     assert balances(db)[7] == 408
 
 
 def test_failed_credit_is_not_recorded_as_processed(db):
     message = payment("order-1003-paid", customer_id=9)
     with pytest.raises(UnknownCustomer):
-        idempotent_credit(db, message)
+        credit_points(db, message)
     db.execute("INSERT INTO loyalty VALUES (9, 0)")
-    assert idempotent_credit(db, message) == "credited"
+    credit_points(db, message)
+    assert balances(db)[9] == 204

@@ -90,24 +90,6 @@ def test_payload_is_copied_on_enqueue(make_queue):
     assert queue.claim().payload == {"items": [1]}
 
 
-@pytest.mark.parametrize("delay_ms", [-1, 0.5, float("nan"), None])
-def test_invalid_retry_delay_is_rejected_without_losing_the_job(make_queue, clock, delay_ms):
-    queue = make_queue(backoff=lambda attempt: delay_ms)
-    queue.enqueue(*JOB)
-    with pytest.raises(ValueError, match="retry delay"):
-        queue.fail(queue.claim().token, "503")
-    clock.advance(30_000)
-    assert queue.claim().attempts == 2
-
-
-@pytest.mark.parametrize("name", ["max_attempts", "visibility_ms"])
-@pytest.mark.parametrize("value", [0, 1.5])
-def test_invalid_option_is_rejected_by_name(make_basic, name, value):
-    with pytest.raises(ValueError, match=name):
-        make_basic(**{name: value})
-    make_basic(**{name: 1})
-
-
 def test_basic_queue_accepts_reports_about_unknown_jobs(make_basic):
     queue = make_basic()
     assert (queue.ack("unknown"), queue.fail("unknown", "503"), queue.dead) == ("done", "dead", [])

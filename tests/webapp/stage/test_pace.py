@@ -55,11 +55,11 @@ def test_play_never_hurries_a_step_that_the_outcome_rests_on():
 
 
 def test_the_same_caption_is_hurried_unless_it_is_evidence():
-    view = ViewState(run=contents.scenario("fan-out/one-job").play(subscriber="loyalty", duration_ms=3_000))
+    view = ViewState(run=contents.scenario("fan-out/one-job").play(subscriber="warehouse", idempotent=False))
 
-    # The outcome counts receipts, so the third receipt is evidence and the third pick request isn't.
-    assert durations_of(view, "sends Ada her receipt again")[-1] == 1_400
-    assert durations_of(view, "sends a pick request for Ada's items again")[-1] == 700
+    # The outcome counts receipts, so the third receipt is evidence and the third claim isn't.
+    assert durations_of(view, "the receipt for order 1001 again")[-1] == 1_400
+    assert durations_of(view, "claims the job again")[-1] == 700
 
 
 def test_a_wait_is_hurried_even_the_first_time():

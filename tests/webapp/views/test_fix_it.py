@@ -49,12 +49,12 @@ def test_a_returning_learner_gets_no_check_mark_above_the_broken_starting_code(c
     assert text(scene, "solved-earlier").startswith("You've solved this puzzle before.")
 
 
-def test_the_scenes_after_the_consumer_puzzle_print_the_reference_that_it_arrives_at(client):
-    scenes = load(client, CONSUMER).find_next_siblings(class_="scene", limit=2)
-    credit, consumer = (scene.select_one(".quote .source").text for scene in scenes)
+def test_the_scene_after_the_consumer_puzzle_prints_the_lines_that_it_arrives_at(client):
+    scene = load(client, CONSUMER)
+    answer = [line.strip() for line in scene.select_one("details#fix-it-answer code").text.splitlines()]
+    printed = [line.text.strip() for line in scene.find_next_sibling(class_="scene").select(".quote .source .line")]
 
-    assert "with transaction(db):" in credit
-    assert consumer.index("idempotent_credit(") < consumer.index("queue.ack(")
+    assert [*printed, "queue.ack(job.token)"] == answer
 
 
 def test_the_scene_after_the_checkout_puzzle_prints_its_answer(client):
@@ -97,7 +97,7 @@ def test_the_answer_is_shown_but_not_filled_in(client):
     assert scene.select_one("details#fix-it-answer code").text.splitlines() == [
         "with transaction(db):",
         "    save_order(db, order)",
-        '    add_to_outbox(db, "send-receipt", order)',
+        '    add_to_outbox(db, "order-paid", order)',
     ]
     assert scene.select("a[href*='tx.save.outbox.end']") == []
 
@@ -106,7 +106,7 @@ def test_the_code_tab_shows_the_learners_arrangement(client):
     scene = load(client, f"{CHECKOUT}?code=outbox.tx.save.end&tab=code")
     assert scene.select_one("#panel .source").text.splitlines() == [
         "def place_order(db, queue, order):",
-        '    add_to_outbox(db, "send-receipt", order)',
+        '    add_to_outbox(db, "order-paid", order)',
         "    with transaction(db):",
         "        save_order(db, order)",
     ]

@@ -8,8 +8,7 @@ import importlib
 import sqlite3
 from contextlib import closing
 from functools import partial
-from types import SimpleNamespace
-from unittest.mock import patch
+from operator import attrgetter
 
 import pytest
 
@@ -18,11 +17,9 @@ from lessons.chapters.c07_outbox import programs as outbox_chapter
 from lessons.chapters.c08_fan_out import programs as fan_out_chapter
 from lessons.chapters.c98_recap import programs as recap
 from lessons.chapters.c98_recap.designs import DESIGNS
-from lessons.reference import idempotent_consumer, outbox
+from lessons.reference import outbox, shop
 from lessons.reference.backoff import exponential_backoff
 from lessons.reference.clock import ManualClock
-from lessons.reference.database import transaction
-from lessons.reference.fan_out import Subscriber
 from lessons.reference.job_queue import JobQueue, QueueOptions
 from lessons.reference.worker import Worker
 
@@ -75,17 +72,14 @@ def printed(soup):
         listing = soup(url).select_one(f'.prose [data-file][aria-label="Source of {name}"]')
         assert listing, f"{url} doesn't print {name}"
         module = listing["data-file"].removesuffix(".py").replace("/", ".")
-        return getattr(importlib.import_module(f"lessons.{module}"), name)
+        return attrgetter(name)(importlib.import_module(f"lessons.{module}"))
 
     return find
 
 
 @pytest.fixture
-def clock(monkeypatch):
-    clock = ManualClock()
-    for programs in (outbox_chapter, recap):
-        monkeypatch.setattr(programs, "now", clock.now)  # The real `now` only works during a recorded run.
-    return clock
+def clock():
+    return ManualClock()
 
 
 @pytest.fixture
@@ -96,7 +90,7 @@ def queue(clock):
 @pytest.fixture
 def db():
     with closing(sqlite3.connect(":memory:", isolation_level=None, factory=WithoutRowLocks)) as connection:
-        connection.executescript(outbox.SCHEMA + idempotent_consumer.SCHEMA)
+        connection.executescript(shop.SCHEMA)
         connection.execute("INSERT INTO loyalty VALUES (7, 0), (8, 10)")
         yield connection
 
@@ -115,7 +109,7 @@ def balances(db):
 
 
 def totals(db):
-    return dict(db.execute("SELECT id, total_kobo FROM orders"))
+    return dict(db.execute("SELECT order_id, total_kobo FROM orders"))
 
 
 def test_the_queued_checkout_keeps_the_jobs_of_both_orders(printed, queue):
@@ -191,18 +185,28 @@ def test_acking_after_the_work_loses_neither_receipt(printed, queue, clock):
 def deliver_each_payment_twice(queue, consume):
     for order in (ADA, BOLA, ADA, BOLA):
         message_id = f"order-{order['order_id']}-paid"
-        queue.enqueue("credit-points", order, message_id)
+        queue.enqueue("order-paid", order, message_id)
         consume()
         assert queue.pending == 0
 
 
-def test_the_idempotent_consumer_credits_each_customer_once(printed, db, queue):
-    assert consumer_chapter.idempotent_credit is printed("/idempotent-consumer", "idempotent_credit")
-    consume = printed("/idempotent-consumer", "credit_atomically")
+@pytest.mark.parametrize(
+    ("url", "name"),
+    [
+        ("/idempotent-consumer", "credit_points"),
+        ("/idempotent-consumer", "send_receipt"),
+        ("/outbox", "relay"),
+        ("/outbox", "pay"),
+        ("/fan-out", "FanOut.enqueue"),
+    ],
+)
+def test_the_last_chapters_print_the_finished_shops_own_code(printed, url, name):
+    """tests/lessons/reference/test_shop.py runs that code for two customers."""
+    assert printed(url, name) is attrgetter(name)(shop)
 
-    deliver_each_payment_twice(queue, partial(consume, db, queue))
 
-    assert balances(db) == {7: 204, 8: 10 + 75}
+def test_the_last_chapters_and_the_recap_share_one_payload():
+    assert consumer_chapter.ORDER == outbox_chapter.ADA == fan_out_chapter.ORDER == recap.ORDER == ADA
 
 
 @pytest.mark.parametrize("handler", [consumer_chapter.insert_first, consumer_chapter.lock_then_write])
@@ -217,18 +221,7 @@ def test_the_fixes_for_a_race_credit_each_customer_once(handler, db, queue):
     assert balances(db) == {7: 204, 8: 10 + 75}
 
 
-def test_each_order_is_charged_once_under_its_own_idempotency_key(printed, queue):
-    charge_with_key = printed("/idempotent-consumer", "charge_with_key")
-    card = Card()
-
-    for order in (ADA, BOLA, ADA, BOLA):
-        queue.enqueue("charge-card", order, f"charge-{order['order_id']}")
-        charge_with_key(queue, card)
-
-    assert card.charges == BOTH_CHARGES
-
-
-def test_the_checkout_with_an_outbox_relays_one_receipt_for_each_order(printed, db, queue):
+def test_the_checkout_with_an_outbox_relays_one_event_for_each_order(printed, db, queue):
     checkout = printed("/outbox", "checkout_with_outbox")
     relay = printed("/outbox", "relay")
 
@@ -237,89 +230,8 @@ def test_the_checkout_with_an_outbox_relays_one_receipt_for_each_order(printed, 
     relay(db, queue)
 
     assert totals(db) == {1001: 2_042_500, 1002: 755_000}
-    assert queued(queue) == [("send-receipt", 1001), ("send-receipt", 1002)]
-    assert outbox_chapter.unsent_messages(db) == []
-
-
-def test_the_outbox_to_copy_saves_each_order_with_its_own_total(db, queue):
-    outbox.place_order_with_outbox(db, 1001, "ada@example.com", 2_042_500)
-    outbox.place_order_with_outbox(db, 1002, "bola@example.com", 755_000)
-    outbox.relay_outbox(db, queue.enqueue, now_ms=0)
-
-    assert totals(db) == {1001: 2_042_500, 1002: 755_000}
-    assert queued(queue) == [("send-receipt", 1001), ("send-receipt", 1002)]
-
-
-def test_two_customers_who_both_click_pay_twice_are_each_charged_once(printed, db, queue):
-    pay = printed("/outbox", "pay")
-    card = Card()
-    db.execute("ALTER TABLE orders ADD paid DEFAULT FALSE")
-
-    for order in (ADA, BOLA, ADA, BOLA):
-        pay(db, card, order)
-    printed("/outbox", "relay")(db, queue)
-
-    assert card.charges == BOTH_CHARGES
-    assert queued(queue) == [("send-receipt", 1001), ("send-receipt", 1002)]
-
-
-def test_every_subscriber_gets_one_copy_of_each_order(printed, clock):
-    assert fan_out_chapter.publish is printed("/fan-out", "publish")
-    email = Subscriber("email", "send-receipt", JobQueue(clock, OPTIONS))
-    loyalty = Subscriber("loyalty", "credit-points", JobQueue(clock, OPTIONS))
-
-    for order in (ADA, BOLA, ADA):
-        fan_out_chapter.relay(order, [email, loyalty])
-
-    assert queued(email.queue) == [("send-receipt", 1001), ("send-receipt", 1002)]
-    assert queued(loyalty.queue) == [("credit-points", 1001), ("credit-points", 1002)]
-
-
-def test_a_shop_made_of_the_printed_fixes_charges_and_credits_each_order_once(printed, db, clock):
-    credit_atomically = printed("/idempotent-consumer", "credit_atomically")
-    mark_processed = printed("/idempotent-consumer", "mark_processed")
-    pay = printed("/outbox", "pay")
-    relay = printed("/outbox", "relay")
-    publish = printed("/fan-out", "publish")
-    db.executescript("ALTER TABLE orders ADD paid DEFAULT FALSE; CREATE TABLE picks (order_id);")
-    card = Card()
-    warehouse = Subscriber("warehouse", "pick-items", JobQueue(clock, OPTIONS))
-    loyalty = Subscriber("loyalty", "credit-points", JobQueue(clock, OPTIONS))
-    both_queues = SimpleNamespace(enqueue=lambda type, payload, id: publish(id, payload, [warehouse, loyalty]))
-
-    def handle_two_jobs_each():
-        """The warehouse goes first, and records its IDs in the same table as loyalty."""
-        assert (warehouse.queue.pending, loyalty.queue.pending) == (2, 2)
-        while job := warehouse.queue.claim():
-            with transaction(db):
-                if mark_processed(db, job.id):
-                    db.execute("INSERT INTO picks VALUES (:order_id)", job.payload)
-            warehouse.queue.ack(job.token)
-        for _ in range(2):
-            credit_atomically(db, loyalty.queue)
-        assert loyalty.queue.pending == 0
-
-    # Ada clicks Pay again after the provider has forgotten her key.
-    pay(db, card, ADA)
-    pay(db, card, BOLA)
-    card.keys.clear()
-    pay(db, card, ADA)
-    relay(db, both_queues)
-
-    # The loyalty consumer crashes before it acks Ada's job, which is redelivered.
-    with patch.object(loyalty.queue, "ack", side_effect=SystemExit), pytest.raises(SystemExit):
-        credit_atomically(db, loyalty.queue)
-    clock.advance(LEASE_MS)
-    handle_two_jobs_each()
-
-    # The relay publishes both events again after the acks, when the queues have forgotten their IDs.
-    db.execute("UPDATE outbox SET sent_at_ms = NULL")
-    relay(db, both_queues)
-    handle_two_jobs_each()
-
-    assert card.charges == BOTH_CHARGES
-    assert balances(db) == {7: 204, 8: 10 + 75}
-    assert db.execute("SELECT order_id FROM picks").fetchall() == [(1001,), (1002,)]
+    assert queued(queue) == [("order-paid", 1001), ("order-paid", 1002)]
+    assert outbox.unsent_messages(db) == []
 
 
 def test_a_version_is_only_compared_with_those_of_the_same_order(printed, queue):
@@ -339,9 +251,9 @@ def test_a_version_is_only_compared_with_those_of_the_same_order(printed, queue)
         {"order_id": 1002, "status": "paid", "version": 1},
     ]
 
-    fan_out_chapter.relay_changes(changes, queue)
+    fan_out_chapter.publish_changes(changes, queue)
     while job := queue.claim():
-        apply_if_newer(job.payload, pages)
+        apply_if_newer(pages, job)
 
     assert (pages[1001].status, pages[1002].status) == ("shipped", "paid")
 
@@ -352,7 +264,7 @@ def test_the_recaps_last_design_credits_each_customer_once(db, queue):
     design.checkout(db, queue, BOLA)
 
     for _ in range(2):
-        db.execute("UPDATE outbox SET sent_at_ms = NULL")  # A relay that crashes leaves its rows like this.
+        db.execute("UPDATE outbox SET sent_at = NULL")  # A relay that crashes leaves its rows like this.
         recap.relay(db, queue)
         while queue.pending:
             design.worker(db, queue)

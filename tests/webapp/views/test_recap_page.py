@@ -1,37 +1,36 @@
-"""The recap's crash table, and the page for each of its cells."""
+"""The recap's page: the whole shop, its rules and the crash table."""
 
 from tests.markup import parse_html
 
 
-def page(client, url):
-    return parse_html(client.get(url).text)
+def test_every_process_offers_its_own_crash_points(soup):
+    points = {}
+    for link in soup("/recap/any-process").select("#stage [aria-labelledby=control-process] a"):
+        points[link.text] = [gap["data-testid"] for gap in soup(link["href"]).select(".scene.current a.gap")]
+
+    assert list(points) == ["Checkout", "Relay", "Email", "Warehouse", "Loyalty"]
+    assert "crash-before-charge" in points["Checkout"]
+    assert "crash-before-enqueue-3" in points["Relay"]
+    assert "crash-before-send-receipt" in points["Email"]
+    assert "crash-before-pick-items" in points["Warehouse"]
+    assert "crash-before-update-loyalty" in points["Loyalty"]
 
 
-def test_a_cell_opens_its_run_with_the_program(client):
-    cell = next(link for link in page(client, "/recap").select("[data-testid=crash-table] a") if link.text == "twice")
-    html = page(client, cell["href"] + "&tab=code")
+def test_every_rule_links_to_a_step(soup):
+    rules = soup("/recap").select("[data-scene=eight-rules] .prose ol > li")
 
-    assert html.select_one("[data-testid=outcome] span").text.startswith("408 points")
-    assert "def checkout_with_outbox(" in html.select_one("[data-testid=panel]").text
-    assert [link["href"] for link in html.select("[data-testid=crash-table] [aria-current]")] == [cell["href"]]
+    assert [bool(rule.select("a[data-stage][href*='step=']")) for rule in rules] == [True] * 8
 
 
-def test_the_table_stays_folded_until_the_predictions_are_checked_against_it(client):
-    assert not page(client, "/recap").select_one("#crash-table").has_attr("open")
+def test_a_cell_of_the_crash_table_shows_its_run_and_is_marked(client, soup):
+    cell = next(link for link in soup("/recap").select("[data-testid=crash-table] a") if link.text == "twice")
 
-    html = page(client, "/recap?relay=twice&worker=lost&checkout=lost")
-
-    assert html.select_one("#crash-table").has_attr("open")
-    verdicts = [verdict.text for verdict in html.select("[data-testid=cell-predictions] strong")]
-    assert verdicts == ["Correct.", "Not quite.", "Correct."]
-    assert "rolls back both the ID and the points" in html.select_one(".cell-predictions .notice:not(.good)").text
-
-
-def test_a_run_plays_as_a_stream(client):
-    assert "408 points" in client.get("/recap/crash/stream?design=lease&step=crash&pace=0").text
+    for headers in ({}, {"HX-Request": "true"}):
+        page = parse_html(client.get(cell["href"], headers=headers).text)
+        assert page.select_one("#stage [data-testid=outcome] span").text.startswith("408 points")
+        assert [link.text for link in page.select("[data-testid=crash-table] [aria-current]")] == ["twice"]
+        assert page.select_one("[data-testid=selected-design]").text.startswith("Outbox.")
 
 
-def test_an_unknown_design_is_explained(client):
-    response = client.get("/recap/crash?design=hope", headers={"Accept": "text/plain"})
-    assert response.status_code == 400
-    assert "design must be one of" in response.text
+def test_a_long_outage_streams_to_its_dead_letter(client):
+    assert "1 dead letter" in client.get("/recap/outage/stream?outage=email&duration=1m&pace=0").text

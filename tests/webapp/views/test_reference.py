@@ -50,11 +50,60 @@ def test_a_file_is_shown_whole_with_a_link_to_each_line(client, soup, file):
     assert client.get(f"/reference/{file.name}/download").text == text
 
 
-def test_the_downloaded_folder_can_be_imported_by_itself(client, tmp_path):
+@pytest.fixture
+def download(client, tmp_path):
+    """Unzip the download, and return its folder."""
     zipfile.ZipFile(io.BytesIO(client.get("/reference.zip").data)).extractall(tmp_path)
-    imports = "; ".join(f"import reference.{file.stem}" for file in FILES)
+    return tmp_path / "queue-lab-shop"
 
-    subprocess.run([sys.executable, "-S", "-c", imports], cwd=tmp_path, check=True)
+
+def run_isolated(folder, *arguments):
+    """Return Python's output. -E ignores PYTHONPATH and -S hides installed packages, including Queue Lab."""
+    command = [sys.executable, "-E", "-S", "-W", "error", *arguments]
+    return subprocess.run(command, cwd=folder, check=True, capture_output=True, text=True).stdout
+
+
+def run_readme_command(folder):
+    (arguments,) = re.findall(r"```sh\npython3 (.+)\n```", (folder / "README.md").read_text(encoding="utf-8"))
+    return run_isolated(folder, *arguments.split())
+
+
+def test_the_download_runs_the_shop_with_plain_python(download):
+    story, _, totals = run_readme_command(download).partition("\nTotals\n")
+
+    assert [line.strip() for line in totals.splitlines()] == [
+        "Ada: charges 1, receipts 1, parcels 1, points 204",
+        "Bola: charges 1, receipts 0, parcels 1, points 75",
+        "email queue: unfinished 0, dead 1",
+        "warehouse queue: unfinished 0, dead 0",
+        "loyalty queue: unfinished 0, dead 0",
+    ]
+    for trouble in ("repeated key order-1001-charge", "repeated key order-1001-paid:email", "failed (the warehouse"):
+        assert trouble in story
+
+
+def test_the_readme_adds_a_fourth_subscriber(download):
+    readme = (download / "README.md").read_text(encoding="utf-8")
+    handler, table, subscription = re.findall(r"```python\n(.+?)```", readme, re.DOTALL)
+    shop = download / "reference" / "shop.py"
+    last_subscription = "partial(credit_points, db))\n"
+    source = shop.read_text(encoding="utf-8").replace(last_subscription, f"{last_subscription}        {subscription}")
+    shop.write_text(f"{source}\n{handler}\n{table}", encoding="utf-8")
+
+    output = run_readme_command(download)
+
+    assert re.findall(r"(\S+):sales attempt 1: done", output) == ["order-1001-paid", "order-1002-paid"]
+    assert "Ada: charges 1, receipts 1, parcels 1, points 204" in output
+
+
+@pytest.mark.parametrize("file", FILES, ids=lambda file: file.name)
+def test_a_file_imports_with_only_the_files_that_its_page_names(client, soup, file, tmp_path):
+    needs = [link.text for link in soup(f"/reference/{file.name}").select("[data-testid=needs] a")]
+    (tmp_path / "my_queue").mkdir()
+    for name in (file.name, *needs):
+        (tmp_path / "my_queue" / name).write_bytes(client.get(f"/reference/{name}/download").data)
+
+    run_isolated(tmp_path, "-c", f"import my_queue.{file.stem}")
 
 
 @pytest.mark.parametrize("suffix", ["", "/download"])
