@@ -30,3 +30,9 @@ def test_text_decoration_has_a_single_value(name):
     values = re.findall(r"text-decoration:\s*([^;}]+)", STYLESHEETS[name])
 
     assert [value for value in values if len(value.split()) > 1] == []
+
+
+@pytest.mark.parametrize("name", STYLESHEETS)
+def test_breakpoints_follow_the_readers_font_size(name):
+    """A breakpoint in px keeps a layout that larger text no longer fits. Use em, or rem in a container query."""
+    assert re.findall(r"@(?:media|container)[^{]*\dpx", STYLESHEETS[name]) == []

@@ -4,7 +4,7 @@ import { showStatus } from "../lib/status.js";
 import { afterChange, stage } from "../stage/navigation.js";
 
 const PROGRESS_DELAY_MS = 400;
-const stacked = matchMedia("(width < 1000px)");
+const stacked = matchMedia("(width < 62.5em)");
 const form = () => document.getElementById("playground-form");
 
 /** The fields that were typed in. Choosing a product keeps them, even if they equal the old product's defaults. */
