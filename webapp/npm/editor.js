@@ -45,6 +45,8 @@ const theme = EditorView.theme({
     color: "var(--bad)",
     font: "600 0.78rem / 1.2 var(--font-sans)",
   },
+  // An iPhone zooms in on any field whose text is smaller than 16 px.
+  "@media (pointer: coarse)": { ".cm-scroller": { fontSize: "1rem" } },
   "@media (forced-colors: active)": {
     ".cm-errorLine": { outline: "2px solid Highlight", outlineOffset: "-2px" },
     ".cm-matchingBracket": { outline: "1px solid" },
