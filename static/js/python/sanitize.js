@@ -17,7 +17,7 @@ const ATTRIBUTES = words(`
   aria-current aria-disabled aria-hidden aria-label aria-labelledby
   data-announce data-announce-key
   data-at-step data-box data-lines data-pace data-position data-stage data-status data-step data-testid
-  d dur fill font-size height path transform viewBox width x y
+  d dur fill height path transform viewBox width x y
 `);
 // Any other class could borrow the look of the site's own parts, or change how the page's scripts treat an element.
 const CLASSES = words(`
@@ -26,7 +26,7 @@ const CLASSES = words(`
   tabs panel panel-log panel-output panel-tables panel-timeline panel-why
   log time current causes why-summary output rows timeline running-line values always-dark c f k m s
   plain active waiting delayed leased held pending good bad
-  diagram wide tall zone zone-title box frame title badge value item fresh label heading note track bar
+  diagram wide tall min-size zone zone-title box frame title badge value item fresh label heading note track bar
   wire reply message figure solid dashed start middle end bold code
 `);
 const STAGE_FIELDS = words("step move play pace tab");
