@@ -5,11 +5,13 @@ export function keepFitted(element, smallestPercent = 40) {
   const overflows = () =>
     element.scrollHeight > element.clientHeight ||
     [...element.querySelectorAll(".slide-text :is(pre, table)")].some((block) => block.scrollWidth > block.clientWidth);
+  // An open section, such as the show of hands, must stay large enough to use, so the element scrolls instead.
+  const isExpanded = () => element.querySelector("details[open]:not([hidden])") !== null;
 
   function fit() {
     for (let percent = 100; percent >= smallestPercent; percent -= 4) {
       element.style.fontSize = `${percent}%`;
-      if (!overflows()) break;
+      if (isExpanded() || !overflows()) break;
     }
   }
   const main = element.closest("main"); // The element's neighbors can also change how much room it has.
