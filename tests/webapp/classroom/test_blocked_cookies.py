@@ -49,3 +49,22 @@ def test_a_form_changes_nothing_until_the_browser_allows_cookies(app, classroom,
     assert classroom.attendance() == (0, 0)
 
     assert success in submit(app.test_client(), url, fields).text
+
+
+@pytest.mark.parametrize(
+    ("form", "field"), [("typed code", "code"), ("key", "key"), ("link", "token"), ("pairing", "token")]
+)
+def test_reloading_the_refusal_leads_back_to_the_form(app, forms, form, field):
+    refused = submit(app.test_client(use_cookies=False), *forms[form])
+    reloaded = app.test_client().get(refused.request.url, follow_redirects=True)
+
+    assert reloaded.status_code == 200
+    assert f'name="{field}"' in reloaded.text
+
+
+def test_a_student_who_reloads_the_refusal_keeps_the_invite(app, classroom):
+    classroom.post("reset-access", version=classroom.room.version)
+    invite = classroom.room.invite
+    refused = submit(app.test_client(use_cookies=False), f"{classroom.url}/join", {"invite": invite})
+
+    assert app.test_client().get(refused.request.url).location == f"{classroom.url}?invite={invite}"

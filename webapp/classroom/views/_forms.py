@@ -1,7 +1,7 @@
 """Form parsing and responses shared by the classroom blueprints."""
 
 from collections.abc import Mapping
-from urllib.parse import quote, unquote
+from urllib.parse import quote, unquote, urlencode
 
 from flask import abort, jsonify, redirect, request, url_for
 from werkzeug import Response
@@ -45,17 +45,19 @@ def read_link_token() -> str:
     return words[0] if words else ""
 
 
-def require_cookies(next_step: str, back_url: str) -> None:
+def require_cookies(next_step: str, back_url: str, **query: str) -> None:
     """End a POST with a 403 page if the browser blocks cookies. `next_step` says what to do after allowing them.
 
     A browser that sent no cookie is given one and is asked to repeat the request, before anything has been changed.
+    `query` is added to the URL of that request, so that it survives a reload of the 403 page.
     """
     is_browser = "Origin" in request.headers
     if request.cookies or not is_browser:
         return
     auth.set_cookie(auth.TEST_COOKIE, "1", lifetime_s=auth.TEST_LIFETIME_S)
     if "cookie-test" not in request.args:
-        abort(redirect(f"{link(quote(request.path))}?cookie-test=1", 307))
+        query_string = urlencode({"cookie-test": "1", **query})
+        abort(redirect(f"{link(quote(request.path))}?{query_string}", 307))
     message = f"A class needs a cookie to recognize this browser. Allow cookies for this site, and then {next_step}."
     abort(error_response(403, "Cookies are blocked", message, context={"back": back_url}))
 

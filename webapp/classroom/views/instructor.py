@@ -100,6 +100,18 @@ def sign_in_with_link() -> Response:
     return redirect(url_for(".index"), 303)
 
 
+@bp.get("/teach/sign-in")
+def return_to_key_form() -> Response:
+    """Lead back to the form from a reload of its error page, such as "Cookies are blocked"."""
+    return redirect(url_for(".index"))
+
+
+@bp.get("/teach/sign-in-with-link")
+def return_to_link_form() -> Response:
+    """Lead back to the form from a reload of its error page, such as "Cookies are blocked"."""
+    return redirect(url_for(".open_link"))
+
+
 @bp.post("/teach/sign-out")
 def sign_out() -> Response:
     validate_form()

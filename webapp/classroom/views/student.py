@@ -71,9 +71,15 @@ def show(room_id: str) -> str:
 def join(room_id: str) -> Response:
     validate_form("invite")
     invite = request.form.get("invite", "")
-    require_cookies("go back to join", url_for(".show", room_id=room_id, invite=invite or None))
+    require_cookies("go back to join", url_for(".show", room_id=room_id, invite=invite or None), invite=invite)
     _join(service.get_room(room_id), invite)
     return redirect(url_for(".show", room_id=room_id), 303)
+
+
+@bp.get("/class/<room_id>/join")
+def return_to_join_form(room_id: str) -> Response:
+    """Lead back to the form from a reload of its error page, such as "Cookies are blocked"."""
+    return redirect(url_for(".show", room_id=room_id, invite=request.args.get("invite") or None))
 
 
 @bp.get("/class/<room_id>/stream")
