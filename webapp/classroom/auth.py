@@ -43,6 +43,7 @@ PLANS_LIFETIME_S = 400 * 24 * 3600  # The longest that browsers keep a cookie, s
 # Sign-in is not rate limited, because a student on the same network could use the limit to lock the instructor out.
 # The key has to be too long to guess instead.
 MIN_KEY_LENGTH = 16
+KEY_ADVICE = f"set QUEUE_LAB_INSTRUCTOR_KEY to a new random string of at least {MIN_KEY_LENGTH} characters and restart"
 LINK_TOKEN_BYTES = 16
 UNUSED_ROOM_S = 3600  # The passes of a room that nobody has read for this long no longer count.
 
@@ -54,6 +55,10 @@ log = logging.getLogger(__name__)
 
 class LinkRefusedError(Exception):
     """A sign-in link was refused. The message tells the instructor why."""
+
+
+class LinkUsedError(LinkRefusedError):
+    """A sign-in link was refused because it has been used or replaced."""
 
 
 def issue_sign_in_link(app: Flask) -> str:
@@ -80,7 +85,7 @@ def prepare_sign_in(app: Flask, host: str, ip: str, port: int) -> tuple[str, str
     url = f"{Address(host, name='').url(port)}{prefix}/teach"
     if app.config["INSTRUCTOR_KEY"]:
         return url, "Sign in there with the instructor key."
-    return url, "To sign in, restart without --host to get a link, or set QUEUE_LAB_INSTRUCTOR_KEY and restart."
+    return url, f"To sign in, restart without --host to get a link, or {KEY_ADVICE}."
 
 
 def sign_in_with_link(token: str) -> None:
@@ -88,7 +93,7 @@ def sign_in_with_link(token: str) -> None:
     if not current_app.config["CLASS"]:
         raise LinkRefusedError("This server was started without --class, so it doesn't accept a sign-in link")
     if not is_local_request():
-        raise LinkRefusedError("This request isn't local: it came through a proxy or a network address")
+        raise LinkRefusedError("This link doesn't work through a proxy or a network address")
     if len(token) != 2 * LINK_TOKEN_BYTES:
         raise LinkRefusedError("This link is incomplete or has extra characters. Copy it from the terminal again")
     get_database().public_id()  # The cookie needs it, so an outage must stop the request before the link is used up.
@@ -96,14 +101,11 @@ def sign_in_with_link(token: str) -> None:
         # Checking and removing are one step, so two requests can't both use the token.
         current_app.extensions.get("unused_link_hashes", set()).remove(hash_token(token))
     except KeyError:
-        raise LinkRefusedError("This link has already been used, or a restart has replaced it") from None
+        raise LinkUsedError("This link has already been used, or a restart has replaced it") from None
     expires_at = int(time.time()) + SIGN_IN_LIFETIME_S
     proof = _derive_laptop_proof(str(expires_at))
     set_cookie(LAPTOP_COOKIE, proof, "/teach", lifetime_s=SIGN_IN_LIFETIME_S + SIGN_IN_GRACE_S)
-    log.warning(
-        "The sign-in link was used at %s. If that wasn't you, restart with a new QUEUE_LAB_INSTRUCTOR_KEY.",
-        time.strftime("%H:%M:%S"),
-    )
+    log.warning("The sign-in link was used at %s. If that wasn't you, %s.", time.strftime("%H:%M:%S"), KEY_ADVICE)
 
 
 def is_class_laptop(grace_s: int = 0) -> bool:

@@ -80,6 +80,15 @@ def test_a_used_link_signs_nobody_in_but_is_no_error_for_the_instructor(laptop, 
     assert "Set-Cookie" not in again.headers
 
 
+def test_an_instructor_who_is_signed_in_is_told_when_a_link_was_not_used_up(laptop, instructor, monkeypatch):
+    token = issue_token(laptop)
+    assert "incomplete" in open_link(instructor, token[:-6]).text
+
+    monkeypatch.setitem(laptop.config, "INSTRUCTOR_KEY", KEY)
+    instructor.post("/teach/sign-in", data={"key": KEY})
+    assert "through a proxy" in open_link(instructor, token, headers={"X-Forwarded-For": "198.51.100.7"}).text
+
+
 @pytest.mark.parametrize(
     "pasted", ["{} ", " {}\n", "{}%20", "http://127.0.0.1:8000/teach/link#{}", "/teach/link#{}  (press Ctrl+C to stop)"]
 )
@@ -105,10 +114,11 @@ def test_a_browser_that_is_not_local_is_sent_to_the_key_instead_of_a_new_link(
     client = laptop.test_client()
     refused = open_link(client, token, **origin).text
 
-    assert "isn&#39;t local" in refused
+    assert "through a proxy" in refused
     assert refused == open_link(client, "0" * len(token), **origin).text  # It doesn't reveal which token is right.
     for page in (refused, client.get("/teach", **origin).text):
         assert way_out in page
+        assert "without <code>--host</code>" in page
         assert "To get a new one" not in page
 
 

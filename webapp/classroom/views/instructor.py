@@ -94,7 +94,9 @@ def sign_in_with_link() -> Response:
         # The token is tried even if the browser is signed in, so that opening a new link always uses it up.
         auth.sign_in_with_link(read_link_token())
     except auth.LinkRefusedError as error:
-        if not auth.may_teach():
+        # Any other refusal leaves the link unused, which even an instructor who is signed in needs to know.
+        is_harmless = isinstance(error, auth.LinkUsedError) and auth.may_teach()
+        if not is_harmless:
             problem = params.FieldError("token", "", str(error), "the token in an unused sign-in link")
             raise BadRequestError([problem], "Sign in to teach", "classroom/sign_in.html", {}, 403) from None
     return redirect(url_for(".index"), 303)
