@@ -13,8 +13,8 @@ from typing import NoReturn
 
 import pytest
 
-NEEDS_INTEGRATION = "Add --integration to run the integration tests."
-NEEDS_SLOW = "Add --slow to run the slow tests."
+NEEDS_INTEGRATION = "integration tests: add --integration to run them"
+NEEDS_SLOW = "slow tests: add --slow to run them"
 INSTALL = f'{shlex.quote(sys.executable)} -m pip install -e ".[dev]"'
 
 
@@ -39,10 +39,18 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--slow", action="store_true", help="run every test, including those marked `slow`")
 
 
+def is_singled_out(item: pytest.Item) -> bool:
+    """Return whether a test was chosen by its name or by --last-failed. It then runs whatever its tier is."""
+    config = item.config
+    if config.getoption("lf", False):
+        return item.nodeid in config.cache.get("cache/lastfailed", {})
+    return all("::" in argument for argument in config.args)
+
+
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item: pytest.Item) -> None:
     """Skip a test from a tier that wasn't asked for. If it were deselected, syrupy could delete its snapshots."""
-    if item.config.getoption("slow"):
+    if item.config.getoption("slow") or is_singled_out(item):
         return
     if item.get_closest_marker("slow"):
         pytest.skip(NEEDS_SLOW)
@@ -54,7 +62,8 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> Generator[None]:
     """Keep unused snapshots after a partial run. Syrupy only knows about tests that were skipped or chosen by name."""
     options = session.config.option
-    if exitstatus != pytest.ExitCode.OK or options.markexpr or options.deselect or options.collectonly:
+    runs_no_tests = options.collectonly or options.setuponly or options.show_fixtures_per_test
+    if exitstatus != pytest.ExitCode.OK or options.markexpr or options.deselect or runs_no_tests:
         options.no_cleanup = True
     return (yield)
 
@@ -84,5 +93,6 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     for reason, count in counts.most_common():
         terminalreporter.line(f"{count:5}  {reason}")
     if counts[NEEDS_INTEGRATION]:
-        terminalreporter.line(f"The integration and slow tests need more packages: {INSTALL}")
-        terminalreporter.line("CONTRIBUTING.md lists the browsers and servers that they use.")
+        terminalreporter.line(
+            f"The integration tests use the programs in CONTRIBUTING.md, and the dev extra: {INSTALL}"
+        )

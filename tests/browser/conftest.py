@@ -11,7 +11,8 @@ from playwright.sync_api import Browser, Error, Page, expect, sync_playwright
 
 from tests.tiers import skip_or_fail
 
-# No other failure is retried. The --reruns option would also work, but under xdist it adds 40 ms to every test.
+# Retry a test once if Chromium itself crashed. No other failure is retried.
+# The --reruns option would also work, but under xdist it adds 40 ms to every test.
 RETRY_IF_CHROMIUM_CRASHED = pytest.mark.flaky(reruns=1, only_rerun="(Page|Target) crashed")
 
 expect.set_options(timeout=TIMEOUT_MS)

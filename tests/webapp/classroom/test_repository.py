@@ -159,6 +159,7 @@ def test_only_one_of_several_concurrent_moves_from_one_version_succeeds(database
         assert sorted(pool.map(move, range(4))) == [False, False, False, True]
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("database_url", ["postgres"], indirect=True)
 @pytest.mark.parametrize("change", ["state", "settings"])
 def test_votes_share_the_room_lock_and_the_instructor_waits_for_them(database, room, change):
