@@ -59,7 +59,9 @@ def effects(moment: Moment, name: str) -> list[Step]:
 def queue_box(moment: Moment, name: str, title: str) -> Box:
     """Draw a queue with room for one job, or for its dead letter. A subscriber's job is labeled with its purpose."""
     queue = moment.state.by_name[name]
-    cards = [_job_card(moment, job) for job in (*queue.by_id.values(), *queue.dead)]
+    cards = [_job_card(moment, job) for job in queue_jobs(moment, name)]
+    if len(queue.dead) > 1 and not queue.by_id:  # The relay published the event twice.
+        cards = [replace(cards[0], note=f"{len(queue.dead)} dead")]
     if name in SUBSCRIBERS:
         cards = [replace(card, label=SUBSCRIBERS[name].effect) for card in cards]
     box = Box(name, title, "layers", cards=cards, empty="empty")
@@ -68,6 +70,12 @@ def queue_box(moment: Moment, name: str, title: str) -> Box:
     if isinstance(moment.fact, facts.DuplicateIgnored) and moment.fact.job.queue == name:
         return replace(box, tone="good", cards=[replace(card, note="no change") for card in cards])
     return box
+
+
+def queue_jobs(moment: Moment, name: str) -> list[JobState]:
+    """Return the job that `queue_box` draws, if there is one. An unfinished job comes before a dead letter."""
+    queue = moment.state.by_name[name]
+    return [*queue.by_id.values(), *queue.dead][:1]
 
 
 def _job_card(moment: Moment, job: JobState) -> Card:
@@ -155,6 +163,8 @@ def caption(moment: Moment) -> str | None:
             return f"Attempt {fact.attempt} failed, so the queue will retry the job in {delay}."
         case facts.DeadLettered(reason="permanent"):
             return f"The error is permanent ({fact.error}), so the queue dead-letters the job at once."
+        case facts.DeadLettered() if fact.attempt > fact.max_attempts:  # The last attempt ended in a crash.
+            return f"The job is past its limit of {fact.max_attempts} attempts, so the queue dead-letters it."
         case facts.DeadLettered():
             return f"Attempt {fact.attempt} was the last, so the queue dead-letters the job."
         case facts.RowsWritten(table="processed_messages", count=0):

@@ -69,7 +69,7 @@ def tell_story(db: DB) -> None:
             try:
                 fulfillment.run_once()
             except Crash:
-                print("  the worker crashes before its ack, and restarts")
+                print("  the email worker crashes before its ack, and restarts")
             clock.advance(1_000)
 
     print("Ada clicks Pay.")

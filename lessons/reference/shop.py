@@ -27,8 +27,8 @@ from .worker import Delivery, Handler, PermanentJobError, Worker
 SCHEMA = orders.SCHEMA + outbox.SCHEMA + idempotent_consumer.SCHEMA
 
 
-# The outside services. Each one ignores a call whose key it has seen, and raises an
-# error if a call fails.
+# What the shop needs from its outside services. Each one ignores a call whose key it
+# has seen, and raises an error if a call fails.
 
 
 class Card(Protocol):
@@ -72,7 +72,8 @@ def send_receipt(mailer: Mailer, job: Delivery) -> None:
 
 def pick_items(warehouse: Warehouse, job: Delivery) -> None:
     """Ask the warehouse to pick the order's items for a parcel."""
-    warehouse.pick_items(job.payload, idempotency_key=job.id)
+    order: Order = job.payload
+    warehouse.pick_items(order, idempotency_key=job.id)
 
 
 class Fulfillment:
@@ -99,6 +100,7 @@ class Fulfillment:
         self.queues: dict[str, JobQueue] = {}  # by subscriber
         self.workers: dict[str, Worker] = {}  # by subscriber
 
+        # `partial` fills in a handler's first argument. The worker passes the job.
         self.subscribe("email", partial(send_receipt, mailer))
         self.subscribe("warehouse", partial(pick_items, warehouse))
         self.subscribe("loyalty", partial(credit_points, db))

@@ -54,7 +54,7 @@ def build_vote(name: str, run: Run) -> PollQuestion:
         is_correct = goal.is_reached(crashed.end) if goal else outcome.status == "bad"
         options.append(PollOption(letter, text, is_correct, outcome.label))
         crash_runs.append(_build_crash_run(letter, crashed, is_correct))
-    rows = []
+    rows = [ListingRow(letter=letter) for letter, gap in gaps.items() if gap.after_line < listing.excerpt.first_line]
     for line in listing.lines:
         rows.append(ListingRow(html=str(line.html)))
         rows += [ListingRow(letter=letter) for letter, gap in gaps.items() if gap.after_line == line.number]

@@ -29,7 +29,13 @@ def read_bundled_plans() -> dict[str, str]:
 @cache
 def read_chapter_plans() -> dict[str, str]:
     """Return the text of the plan for each chapter that has a stage, by slug."""
-    return {chapter.slug: chapter_plans.write_plan(chapter) for chapter in contents.lesson() if chapter.scenes}
+    return {chapter.slug: _read_chapter_plan(chapter) for chapter in contents.lesson() if chapter.scenes}
+
+
+def _read_chapter_plan(chapter: contents.Chapter) -> str:
+    """Return the plan in a chapter's folder, or else make one from its text."""
+    path = excerpts.LESSONS / chapter.folder / "plan.md"
+    return read_plan_file(path) if path.exists() else chapter_plans.write_plan(chapter)
 
 
 def read_offered_plans() -> dict[str, str]:

@@ -358,8 +358,9 @@ class ViewState(Playback):
 
     @property
     def _play_attempt(self) -> dict[str, object]:
-        """The query fields that play a change. A goal's verdict waits for the end, so only the highlights play."""
-        return {"play": 1, "highlights": 1 if self.has_goals else None}
+        """The query fields that play a change. An attempt's result comes at the end, so only the highlights play."""
+        is_attempt = self.scene is not None and (self.has_goals or self.scene.offers_crashes)
+        return {"play": 1, "highlights": 1 if is_attempt else None}
 
     def crash_url(self, point: str, step: str) -> str:
         """Return the URL that plays the run with a crash at another point, and remembers the points tried so far."""

@@ -100,8 +100,7 @@ def draw_subscribers(moment: Moment) -> Diagram:
 def subscriber_queue_box(moment: Moment, name: str) -> Box:
     """Draw a subscriber's queue, with the full ID of its copy of the event."""
     box = shop.queue_box(moment, name, f"{name.capitalize()} queue")
-    queue = moment.state.by_name[name]
-    jobs = (*queue.by_id.values(), *queue.dead)
+    jobs = shop.queue_jobs(moment, name)
     cards = [replace(card, detail=job.id) for card, job in zip(box.cards, jobs, strict=True)]
     return replace(box, cards=cards)
 

@@ -14,7 +14,7 @@ def is_parcel_lost_needlessly(end: Moment) -> bool:
 GOALS = [
     Goal(
         id="lose-the-parcel",
-        title="Stop Ada's parcel without touching the warehouse.",
+        title="Make Ada lose her parcel, while the warehouse stays up.",
         hint="Each attempt starts at the first line. What happens when the attempts run out?",
         explanation="Every attempt failed at the email, so the job was dead-lettered before it reached the warehouse.",
         is_reached=is_parcel_lost_needlessly,

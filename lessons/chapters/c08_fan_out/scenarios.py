@@ -32,7 +32,7 @@ def open_with_paid_order(recorder: Recorder) -> DB:
 
 
 def ignore_log(line: str) -> None:
-    """Keep the workers' logs out of the output, which the lesson fixes."""
+    """Keep the workers' logs out of the output, which has to match expected.txt."""
 
 
 def make_fulfillment(recorder: Recorder, db: DB) -> RecordedFulfillment:

@@ -42,10 +42,10 @@ class SharedCrashPoint(NamedTuple):
 
 
 DESIGNS = {
-    "inline": Design("Inline", "Checkout commits, then credits the points itself.", programs.checkout_inline, None),
+    "inline": Design("No queue", "Checkout commits, then credits the points itself.", programs.checkout_inline, None),
     "enqueue-after-commit": Design(
-        "Enqueue after commit",
-        "Checkout commits, then enqueues. No lease.",
+        "No lease",
+        "The queue deletes a job as it hands it out.",
         programs.checkout_then_enqueue,
         programs.work_without_ack,
     ),

@@ -3,7 +3,7 @@
 from lessons.reference.database import transaction
 from lessons.reference.idempotent_consumer import add_points, credit_points
 from lessons.reference.orders import Order, event_id, save_order
-from lessons.reference.outbox import QueueUnreachable, add_to_outbox, relay
+from lessons.reference.outbox import add_to_outbox, relay
 from lessons.reference.shop import pay
 from lessons.simulation.program_helpers import (
     run,
@@ -23,11 +23,10 @@ ORDER: Order = {
 def run_shop(db, card, fulfillment, browser, order, clicks):
     clock = fulfillment.clock
     for _ in range(clicks):
-        if not click_until_confirmed(db, card, browser, clock, order):
-            return
+        click_until_confirmed(db, card, browser, clock, order)
 
     wait_ms = 1_000
-    while not run_relay(db, fulfillment.fan_out):
+    while not finishes("the relay", relay, db, fulfillment.fan_out):
         run_ready_workers(fulfillment.processes)
         clock.advance(wait_ms)
         wait_ms *= 2
@@ -35,26 +34,19 @@ def run_shop(db, card, fulfillment, browser, order, clicks):
 
 
 def click_until_confirmed(db, card, browser, clock, order):
-    """Return False if Ada gives up, because the payment provider failed three times."""
-    failures = 0
+    wait_ms = 1_000
     browser.click_pay()
-    while True:
-        try:
-            if not run("checkout", pay, db, card, order).crashed_at:
-                return True
-        except ConnectionError:
-            failures += 1
-            if failures == 3:
-                return False
-            clock.advance(2_000)
+    while not finishes("checkout", pay, db, card, order):
+        clock.advance(wait_ms)
+        wait_ms *= 2
         browser.click_pay(after_error=True)
 
 
-def run_relay(db, queue):
-    """Return whether the relay finished."""
+def finishes(name, function, *args):
+    """Run a process. Return False if it crashes, or can't reach a service."""
     try:
-        return not run("the relay", relay, db, queue).crashed_at
-    except QueueUnreachable:
+        return not run(name, function, *args).crashed_at
+    except ConnectionError:
         return False
 
 

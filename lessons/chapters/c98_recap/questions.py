@@ -44,21 +44,4 @@ QUESTIONS = [
             Answer("twice", "Twice", "The event still looks unsent, so the restarted relay publishes it again."),
         ],
     ),
-    Question(
-        name="crash-before-the-commit",
-        prompt=(
-            "The consumer is idempotent. It records the message ID and adds the points, then crashes before the "
-            "commit. How many times is Ada credited?"
-        ),
-        scenario="crash",
-        settings={"design": "idempotent-consumer", "crash": "during-credit"},
-        ask_at="crash",
-        reveal_at="last",
-        answer=result,
-        choices=[
-            Answer("lost", "Never", "The ID is rolled back too, so the redelivery doesn't look like a duplicate."),
-            Answer("once", "Once", "The crash rolls back the ID and the points, and the redelivery saves both."),
-            Answer("twice", "Twice", "The first attempt's points were never committed."),
-        ],
-    ),
 ]

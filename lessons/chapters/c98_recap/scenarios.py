@@ -27,7 +27,7 @@ def run_shop(settings: ShopSettings, recorder: Recorder) -> None:
     fulfillment = RecordedFulfillment(recorder, db, Random(1).random, log=recorder.print)
     if service := SERVICES.get(settings.outage):
         Service(recorder, service).down_until(settings.duration_ms)
-    clicks = 2 if settings.clicks == "twice" else 1
+    clicks = 2 if settings.double_click else 1
     recorder.play(programs.run_shop, db, card, fulfillment, Browser(recorder), order, clicks)
 
 
@@ -80,7 +80,7 @@ SHOP = Scenario(
         "first-retry": first(facts.RetryScheduled),
         "dead-letter": first(facts.DeadLettered),
     },
-    controls=[Control("clicks"), Control("address")],
+    controls=[Control("double_click", ["no", "yes"]), Control("address")],
 )
 
 CRASH = Scenario(

@@ -19,13 +19,16 @@ SERVICES = {
 
 @dataclass(frozen=True)
 class ShopSettings:
-    clicks: str = params.choice("once", {"once": "Once", "twice": "Twice"}, label="Ada clicks")
+    double_click: bool = params.flag(False, label="Double click")
     address: str = params.choice("good", {"good": "Good", "bad": "Bad"}, label="Address")
     outage: str = params.choice(
         "none", {"none": "None", **{name: name.capitalize() for name in SERVICES}}, label="Outage"
     )
     duration_ms: int = params.duration("3s", low="1s", high="1m", label="Lasts", help="How long the outage lasts.")
-    process: str = params.choice("checkout", {name: name.capitalize() for name in PROCESSES}, label="Process")
+    # The Settings form lists one process's crash points, so it would offer the wrong ones if it could change this.
+    process: str = params.choice(
+        "checkout", {name: name.capitalize() for name in PROCESSES}, label="Process", in_form=False
+    )
     crash: str = params.crash_point(params.NO_CRASH, process="the process")
 
     @property

@@ -15,23 +15,29 @@ def outcome(moment: Moment) -> Outcome:
     charges = moment.steps(facts.SideEffect, kind="charge")
     effects = {name: shop.effects(moment, name) for name in SUBSCRIBERS}
     everything = [charges, *effects.values()]
-    faults = [*moment.steps(facts.Crashed), *moment.steps(facts.Noted, topic="known key")]
+    recovery = [
+        *moment.steps(facts.Crashed),
+        *moment.steps(facts.RolledBack),
+        *moment.steps(facts.LeaseExpired),
+        *moment.steps(facts.Noted, topic="known key"),
+        *moment.steps(facts.RowsWritten, table="processed_messages", count=0),
+    ]
     dead = moment.steps(facts.DeadLettered)
-    evidence = (*faults, *(step for steps in everything for step in steps), *dead)
+    evidence = (*recovery, *(step for steps in everything for step in steps), *dead)
     label = f"{sum(1 for steps in everything if steps)} of {len(everything)} done"
     if any(len(steps) > 1 for steps in everything):
         return Outcome("bad", "Duplicate", _count(moment), evidence)
     if not moment.finished:
         return Outcome("pending", label, _count(moment), evidence)
-    if not charges:
-        summary = "The payment provider stayed down, and Ada gave up. She wasn't charged, and her order is unpaid."
-        return Outcome("bad", "Not paid", summary, tuple(moment.steps(facts.CallFailed)))
     if all(everything):
         return Outcome("good", label, _count(moment), evidence)
     if not dead:
         return Outcome("bad", label, _count(moment), evidence)
-    stuck = [SUBSCRIBERS[name].effect for name in SUBSCRIBERS if moment.state.by_name[name].dead]
-    summary = f"{_count(moment)} Her {join_names(stuck)} ended in the dead-letter queue."
+    stuck = [name for name in SUBSCRIBERS if moment.state.by_name[name].dead]
+    jobs = "job was" if len(stuck) == 1 else "jobs were"
+    summary = f"{_count(moment)} The {join_names(stuck)} {jobs} dead-lettered."
+    if len(dead) > len(stuck):
+        summary += " So was the relay's second copy."
     return Outcome("bad", plural(len(dead), "dead letter"), summary, evidence)
 
 
@@ -39,11 +45,12 @@ def _count(moment: Moment) -> str:
     charges = len(moment.steps(facts.SideEffect, kind="charge"))
     if not charges:
         return "Ada hasn't been charged."
-    receipts = len(shop.effects(moment, "email"))
-    parcels = len(shop.effects(moment, "warehouse"))
-    points = shop.points(shop.committed(moment))
-    counts = {"receipt": receipts, "parcel": parcels, "point": points}
-    received = [plural(count, noun) for noun, count in counts.items() if count]
+    received = []
+    for name, noun in (("email", "receipt"), ("warehouse", "parcel")):
+        if count := len(shop.effects(moment, name)):
+            received.append(f"her {noun}" if count == 1 else plural(count, noun))
+    if points := shop.points(shop.committed(moment)):
+        received.append(plural(points, "point"))
     if not received:
         return f"Ada was charged {times(charges)}, and has nothing yet."
     return f"Ada was charged {times(charges)}, and got {join_names(received)}."

@@ -83,10 +83,10 @@ def test_the_whole_shop_survives_every_crash_and_a_short_outage(outage):
 @pytest.mark.parametrize(
     ("settings", "effects", "status", "label"),
     [
-        ({"clicks": "twice"}, (1, 1, 1, 204), "good", "4 of 4 done"),
+        ({"double_click": True}, (1, 1, 1, 204), "good", "4 of 4 done"),
         ({"address": "bad"}, (1, 0, 1, 204), "bad", "1 dead letter"),
         ({"outage": "card"}, (1, 1, 1, 204), "good", "4 of 4 done"),
-        ({"outage": "card", "duration_ms": 60_000}, (0, 0, 0, 0), "bad", "Not paid"),
+        ({"outage": "card", "duration_ms": 60_000}, (1, 1, 1, 204), "good", "4 of 4 done"),
         ({"outage": "queue", "duration_ms": 60_000}, (1, 1, 1, 204), "good", "4 of 4 done"),
         ({"outage": "email"}, (1, 1, 1, 204), "good", "4 of 4 done"),
         ({"outage": "email", "duration_ms": 60_000}, (1, 0, 1, 204), "bad", "1 dead letter"),

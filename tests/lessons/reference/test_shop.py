@@ -197,7 +197,7 @@ def check_fourth_subscriber(module):
         assert (world.totals(), is_new) == (EXPECTED, [True, True])
 
 
-OTHER_CHECKS = [check_overlapping_clicks, check_outage, check_bad_address, check_fourth_subscriber]
+OTHER_CHECKS = [check_overlapping_clicks, check_fourth_subscriber, check_outage, check_bad_address]
 
 
 @pytest.mark.parametrize("victim", PROCESSES)
@@ -239,8 +239,8 @@ DEFENSES = {
     "a stable ID for each copy": ("fan_out.py", 'f"{id}:{name}")', "None)"),
     "the subscriber in the copy's ID": ("fan_out.py", 'f"{id}:{name}")', "id)"),
     "acking after the work": ("worker.py", "        try:\n", "        self.queue.ack(job.token)\n        try:\n"),
-    "the receipt's key": ("shop.py", "order, idempotency_key=job.id", "order"),
-    "the parcel's key": ("shop.py", "job.payload, idempotency_key=job.id", "job.payload"),
+    "the receipt's key": ("shop.py", "receipt(order, idempotency_key=job.id", "receipt(order"),
+    "the parcel's key": ("shop.py", "items(order, idempotency_key=job.id", "items(order"),
     "recording the ID": ("idempotent_consumer.py", "if mark_processed(db, job.id):", "if True:"),
     "the consumer's transaction": ("idempotent_consumer.py", "with transaction(db):", "if True:"),
     "retries": ("shop.py", "max_attempts=5", "max_attempts=1"),
@@ -267,13 +267,21 @@ def change_shop(tmp_path, monkeypatch):
         del sys.modules[name]
 
 
+def run_every_check(module):
+    for victim in PROCESSES:
+        check_every_crash(module, victim)
+    for check in OTHER_CHECKS:
+        check(module)
+
+
 @pytest.mark.parametrize("defense", DEFENSES)
 def test_the_checks_fail_without(defense, change_shop):
     changed = change_shop(*DEFENSES[defense])
 
     # A second event for one order breaks the outbox's constraint, so the customer sees an error.
     with pytest.raises((AssertionError, sqlite3.IntegrityError)):
-        for check in OTHER_CHECKS:
-            check(changed)
-        for victim in PROCESSES:
-            check_every_crash(changed, victim)
+        run_every_check(changed)
+
+
+def test_the_checks_pass_on_a_copy_with_a_harmless_change(change_shop):
+    run_every_check(change_shop("shop.py", "-charge", "-payment"))

@@ -16,6 +16,32 @@ def test_every_process_offers_its_own_crash_points(soup):
     assert "crash-before-update-loyalty" in points["Loyalty"]
 
 
+def test_a_workers_crash_points_surround_the_lines_of_its_handler(soup):
+    listing = soup("/recap/any-process?process=loyalty").select_one(".scene.current [data-testid=crash-listing]")
+
+    assert [part.get("data-testid") or part.text.strip() for part in listing.select(".line, .gap")] == [
+        "crash-before-claim",
+        "crash-before-begin",
+        "with transaction(db):",
+        "crash-before-insert-processed-messages",
+        "if mark_processed(db, job.id):",
+        "crash-before-update-loyalty",
+        "add_points(db, job.payload)",
+        "crash-before-commit",
+        "crash-before-ack",
+        "crash-after-ack",
+    ]
+
+
+def test_the_settings_form_offers_only_crashes_that_it_can_run(client, soup):
+    form = soup("/recap/any-process?process=email&outage=card&duration=1m&tab=settings").select_one("form.settings")
+    hidden = {field["name"]: field["value"] for field in form.select("input[type=hidden]")}
+
+    assert form.select("select[name=process]") == []
+    for option in form.select("select[name=crash] option"):
+        assert client.get(form["action"], query_string={**hidden, "crash": option["value"]}).status_code == 200
+
+
 def test_every_rule_links_to_a_step(soup):
     rules = soup("/recap").select("[data-scene=eight-rules] .prose ol > li")
 

@@ -5,6 +5,7 @@ import re
 import subprocess
 import sys
 import zipfile
+from textwrap import indent
 from urllib.parse import urlsplit
 
 import pytest
@@ -82,16 +83,22 @@ def test_the_download_runs_the_shop_with_plain_python(download):
         assert trouble in story
 
 
-def test_the_readme_adds_a_fourth_subscriber(download):
+def test_the_readme_adds_two_subscribers(download):
     readme = (download / "README.md").read_text(encoding="utf-8")
-    handler, table, subscription = re.findall(r"```python\n(.+?)```", readme, re.DOTALL)
+    handler, table, subscription, sms = re.findall(r"```python\n(.+?)```", readme, re.DOTALL)
     shop = download / "reference" / "shop.py"
     last_subscription = "partial(credit_points, db))\n"
     source = shop.read_text(encoding="utf-8").replace(last_subscription, f"{last_subscription}        {subscription}")
     shop.write_text(f"{source}\n{handler}\n{table}", encoding="utf-8")
+    demo = download / "reference" / "demo.py"
+    creation = ".random, log)\n"
+    demo.write_text(
+        demo.read_text(encoding="utf-8").replace(creation, creation + indent(sms, "    ")), encoding="utf-8"
+    )
 
     output = run_readme_command(download)
 
+    assert output.count("the SMS provider accepts") == 2
     assert re.findall(r"(\S+):sales attempt 1: done", output) == ["order-1001-paid", "order-1002-paid"]
     assert "Ada: charges 1, receipts 1, parcels 1, points 204" in output
 
