@@ -28,6 +28,13 @@ def test_story_of_each_start(round, snapshot):
     assert "".join(report_lines(report, is_last=True)) == snapshot
 
 
+def test_a_worker_that_edits_its_payload_does_not_change_the_next_delivery():
+    source = SOLUTION.replace("        queue.ack(", "        order.clear()\n        queue.ack(")
+
+    assert source != SOLUTION
+    assert check(source, ROUNDS[0]).status == "passed"
+
+
 def test_steps_point_to_the_lines_that_made_them_even_inside_a_stall():
     source = source_of(WRONG["check outside the transaction"][-1])
 

@@ -117,3 +117,8 @@ def test_retry_later_waits_as_long_as_the_header_says_without_using_an_attempt()
 def test_backoff_alone_runs_out_of_attempts_before_the_provider_is_back(settings):
     run = play("retries/retry-after", **settings)
     assert (attempt_times_s(run), run.outcome().status) == ([0, 1, 3, 7, 15], "bad")
+
+
+def test_a_receipt_that_is_sent_at_the_deadline_is_on_time():
+    run = play("retries/tune", base_ms=20_000, jitter="full", max_attempts=2)
+    assert (run.end.steps(facts.SideEffect)[-1].at_ms, run.outcome().status) == (20_000, "good")

@@ -4,6 +4,8 @@ import re
 
 import pytest
 
+from lessons import quiz
+
 PREFIX = "/courses/queue-lab"
 ABSOLUTE_PATH = re.compile(r'\b(?:href|src|action|hx-get|hx-post|hx-sse:connect)="(/[^"]*)"')
 
@@ -18,6 +20,7 @@ def app(make_app):
     [
         *("/", "/retries", "/retries?view=present", "/practice", "/practice/full-jitter", "/quiz"),
         *("/testing", "/glossary", "/progress", "/in-your-stack", "/teach", "/no-such"),
+        *("/recap", "/finish", "/build", "/reference/shop.py", "/search?q=lease", "/teach/plans/recap/present"),
     ],
 )
 def test_every_link_includes_the_prefix(client, path):
@@ -25,6 +28,17 @@ def test_every_link_includes_the_prefix(client, path):
 
     assert urls
     assert [url for url in urls if not url.startswith(f"{PREFIX}/")] == []
+
+
+def test_every_link_in_a_quiz_attempt_includes_the_prefix(client):
+    client.post(f"{PREFIX}/quiz")
+    entry = client.get(f"{PREFIX}/progress/export.json").json["quiz"][0]["questions"][0]
+    wrong = next(option for option in quiz.build_question(entry["name"], entry["seed"]).options if not option.correct)
+    feedback = client.post(f"{PREFIX}/quiz/1/1", data={"answer": wrong.key}, follow_redirects=True).text
+    result = client.get(f"{PREFIX}/quiz/1").text
+
+    assert "Review:" in result
+    assert [url for url in ABSOLUTE_PATH.findall(feedback + result) if not url.startswith(f"{PREFIX}/")] == []
 
 
 def test_redirects_and_cookies_include_the_prefix(client):
