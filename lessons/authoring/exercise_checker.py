@@ -346,6 +346,9 @@ class _Output(io.StringIO):
             super().write(text)
         return len(text)
 
+    def reconfigure(self, **options: object) -> None:
+        """Accept a change of encoding or buffering, as the real sys.stdout does."""
+
 
 @contextlib.contextmanager
 def _capture_output() -> Iterator[io.StringIO]:

@@ -12,8 +12,8 @@ from typing import NoReturn
 START_LOOP = "__start_loop__"
 
 
-class NoKeyboardError(Exception):
-    """A learner's code tried to read the keyboard."""
+class NoKeyboardError(BaseException):
+    """A learner's code tried to read the keyboard. It extends BaseException so that a retry loop can't swallow it."""
 
 
 class EndlessLoop(BaseException):

@@ -103,6 +103,14 @@ def test_code_that_waits_for_the_keyboard_gets_a_plain_message_on_its_line(run_j
         assert result["line"] == 2
 
 
+def test_a_retry_loop_does_not_swallow_the_message_about_the_keyboard(run_jobs):
+    source = "while True:\n    try:\n        input()\n    except Exception:\n        print('Try again')"
+
+    (result,) = run_jobs([({}, {"source": source})])
+
+    assert ("can't read the keyboard" in result["error"], result["line"]) == (True, 3)
+
+
 def test_endless_loop_is_located_in_the_program_and_in_a_test(client, run_jobs):
     files = client.get("/practice/full-jitter/files.json").json
     checker = exercises.exercise("full-jitter").code.checker
