@@ -69,7 +69,7 @@ def test_a_double_click_adds_or_removes_once_and_moves_twice(open_page):
         ("Add: add_to_outbox", "tx.save.end.outbox"),
         ("Move up: add_to_outbox", "tx.outbox.save.end"),
         ("Remove: add_to_outbox", "tx.save.end"),
-        ("Add: enqueue_receipt", "tx.save.end.enqueue"),
+        ("Add: publish", "tx.save.end.enqueue"),
     ):
         page.get_by_role("link", name=button).evaluate(double_click)
         expect(page).to_have_url(re.compile(f"code={code}(&|#|$)"))
