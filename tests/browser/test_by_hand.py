@@ -44,5 +44,5 @@ def test_learner_finishes_a_job_by_keyboard_undoes_with_back_and_keeps_the_goals
 def test_the_buttons_work_on_a_phone_without_javascript(open_page, view):
     page = open_page(f"/job-queue/by-hand?view={view}", js=False, viewport=PHONE)
     for name in ("Checkout: Enqueue", "Worker B: Claim", "Worker B: Send email", "Worker B: Ack"):
-        button(page, name).click()
+        button(page.get_by_test_id("stage"), name).click()
     expect(page.get_by_test_id("outcome")).to_have_attribute("data-status", "good")
