@@ -2,13 +2,13 @@
 
 from dataclasses import replace
 
-from lessons.authoring import components, shop
+from lessons.authoring import components, subscribers
 from lessons.authoring.diagram import Area, Box, Card, Diagram, Layout, Point, Tone
 from lessons.authoring.moment import Moment
-from lessons.authoring.shop import RELAY, SUBSCRIBERS
+from lessons.authoring.subscribers import RELAY, SUBSCRIBERS
 from lessons.chapters.c08_fan_out.outcomes import latest_status, skipped_updates
 from lessons.simulation import facts
-from lessons.simulation.shop import worker_name
+from lessons.simulation.recorded_fulfillment import worker_name
 
 WORKER = "the worker"
 PAGE = "the order page"
@@ -84,23 +84,27 @@ def draw_subscribers(moment: Moment) -> Diagram:
     """Draw each subscriber's worker, with a queue of its own or with the queue that they all share."""
     is_shared = "jobs" in moment.state.by_name
     boxes = [components.process_box(moment, RELAY, "repeat")]
-    wires = [shop.publish_wire(moment, queue) for queue in moment.state.by_name]
+    wires = [subscribers.publish_wire(moment, queue) for queue in moment.state.by_name]
     if is_shared:
-        boxes.append(shop.queue_box(moment, "jobs", "Queue"))
+        boxes.append(subscribers.queue_box(moment, "jobs", "Queue"))
     for name in SUBSCRIBERS:
         worker = worker_name(name)
         if not is_shared:
             boxes.append(subscriber_queue_box(moment, name))
-        boxes += [shop.worker_box(moment, worker), shop.effect_box(moment, name)]
+        boxes += [subscribers.worker_box(moment, worker), subscribers.effect_box(moment, name)]
         claim, report = components.worker_wires(moment, worker, "jobs" if is_shared else name)
-        wires += [replace(claim, reply=""), report, shop.effect_wire(moment, worker, name)]  # A reply wouldn't fit.
+        wires += [
+            replace(claim, reply=""),
+            report,
+            subscribers.effect_wire(moment, worker, name),
+        ]  # A reply wouldn't fit.
     return Diagram(*ROWS, boxes, wires)
 
 
 def subscriber_queue_box(moment: Moment, name: str) -> Box:
     """Draw a subscriber's queue, with the full ID of its copy of the event."""
-    box = shop.queue_box(moment, name, f"{name.capitalize()} queue")
-    jobs = shop.queue_jobs(moment, name)
+    box = subscribers.queue_box(moment, name, f"{name.capitalize()} queue")
+    jobs = subscribers.queue_jobs(moment, name)
     cards = [replace(card, detail=job.id) for card, job in zip(box.cards, jobs, strict=True)]
     return replace(box, cards=cards)
 
@@ -108,16 +112,16 @@ def subscriber_queue_box(moment: Moment, name: str) -> Box:
 def draw_one_job(moment: Moment) -> Diagram:
     boxes = [
         components.process_box(moment, RELAY, "repeat"),
-        shop.queue_box(moment, "jobs", "Queue"),
-        shop.worker_box(moment, WORKER),
-        *(shop.effect_box(moment, name) for name in SUBSCRIBERS),
+        subscribers.queue_box(moment, "jobs", "Queue"),
+        subscribers.worker_box(moment, WORKER),
+        *(subscribers.effect_box(moment, name) for name in SUBSCRIBERS),
     ]
     claim, report = components.worker_wires(moment, WORKER)
     wires = [
         components.enqueue_wire(moment, RELAY),
         replace(claim, id="claim"),
         replace(report, id="report"),
-        *(shop.effect_wire(moment, WORKER, name) for name in SUBSCRIBERS),
+        *(subscribers.effect_wire(moment, WORKER, name) for name in SUBSCRIBERS),
     ]
     return Diagram(*ONE_JOB, boxes, wires)
 

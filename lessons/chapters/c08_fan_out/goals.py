@@ -1,14 +1,14 @@
 """The goal in the chapter on fan-out."""
 
-from lessons.authoring import shop
+from lessons.authoring import subscribers
 from lessons.authoring.goals import Goal
 from lessons.authoring.moment import Moment
 from lessons.simulation import facts
 
 
 def is_parcel_lost_needlessly(end: Moment) -> bool:
-    warehouse_failures = end.steps(facts.CallFailed, service=shop.SUBSCRIBERS["warehouse"].target)
-    return not shop.effects(end, "warehouse") and not warehouse_failures
+    warehouse_failures = end.steps(facts.CallFailed, service=subscribers.SUBSCRIBERS["warehouse"].target)
+    return not subscribers.effects(end, "warehouse") and not warehouse_failures
 
 
 GOALS = [

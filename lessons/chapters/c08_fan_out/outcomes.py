@@ -2,10 +2,10 @@
 
 from typing import cast
 
-from lessons.authoring import shop
+from lessons.authoring import subscribers
 from lessons.authoring.moment import Moment
 from lessons.authoring.outcome import Outcome
-from lessons.authoring.shop import SUBSCRIBERS
+from lessons.authoring.subscribers import SUBSCRIBERS
 from lessons.simulation import facts
 from lessons.simulation.durations import format_duration
 from lessons.simulation.narration import capitalize, join_names, plural
@@ -13,7 +13,7 @@ from lessons.simulation.narration import capitalize, join_names, plural
 
 def expect_each_once(moment: Moment) -> Outcome:
     """Expect Ada to get one receipt, one parcel and her points once."""
-    effects = {subscriber.effect: shop.effects(moment, name) for name, subscriber in SUBSCRIBERS.items()}
+    effects = {subscriber.effect: subscribers.effects(moment, name) for name, subscriber in SUBSCRIBERS.items()}
     for effect, steps in effects.items():
         if len(steps) > 1:
             count = plural(len(steps), effect)
@@ -43,7 +43,7 @@ def expect_independence(moment: Moment) -> Outcome:
         return outcome
     down = failures[0].service
     healthy = {
-        subscriber.effect: shop.effects(moment, name)[0]
+        subscriber.effect: subscribers.effects(moment, name)[0]
         for name, subscriber in SUBSCRIBERS.items()
         if subscriber.target != down
     }

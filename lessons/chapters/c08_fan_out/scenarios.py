@@ -2,7 +2,7 @@
 
 from functools import partial
 
-from lessons.authoring import shop
+from lessons.authoring import subscribers
 from lessons.authoring.moment import Moment
 from lessons.authoring.queue_factory import make_queue
 from lessons.authoring.scenario import Comparison, Control, Scenario, Side, first, nth
@@ -18,9 +18,9 @@ from lessons.reference.shop import pick_items, send_receipt
 from lessons.reference.worker import Worker
 from lessons.simulation import facts
 from lessons.simulation.faults import Fault
+from lessons.simulation.recorded_fulfillment import RecordedFulfillment, open_database, worker_name
 from lessons.simulation.recorder import Recorder
 from lessons.simulation.services import Mailer, Service, Warehouse
-from lessons.simulation.shop import RecordedFulfillment, open_database, worker_name
 
 
 def open_with_paid_order(recorder: Recorder) -> DB:
@@ -46,7 +46,7 @@ def run_publish(settings: PublishSettings, recorder: Recorder) -> None:
         run_shared_queue(db, recorder)
         return
     if settings.again != "never":
-        recorder.faults.planned.append(Fault("crash", shop.RELAY, "before-update-outbox"))
+        recorder.faults.planned.append(Fault("crash", subscribers.RELAY, "before-update-outbox"))
     recorder.play(programs.restart_relay, db, make_fulfillment(recorder, db), settings.again == "later")
 
 
@@ -65,7 +65,7 @@ def run_shared_queue(db: DB, recorder: Recorder) -> None:
 
 
 def start_outage(settings: OutageSettings, recorder: Recorder) -> None:
-    if subscriber := shop.SUBSCRIBERS.get(settings.subscriber):
+    if subscriber := subscribers.SUBSCRIBERS.get(settings.subscriber):
         Service(recorder, subscriber.target).down_until(settings.duration_ms)
 
 
@@ -125,7 +125,7 @@ SCENARIOS = [
         Params=PublishSettings,
         run=run_publish,
         diagram=diagram.draw_subscribers,
-        caption=shop.caption,
+        caption=subscribers.caption,
         outcome=outcomes.expect_each_once,
         key_steps=KEY_STEPS,
     ),
@@ -136,7 +136,7 @@ SCENARIOS = [
         Params=OneJobSettings,
         run=run_one_job,
         diagram=diagram.draw_one_job,
-        caption=shop.caption,
+        caption=subscribers.caption,
         outcome=outcomes.expect_independence,
         key_steps=KEY_STEPS,
         controls=OUTAGE_CONTROLS,
@@ -148,7 +148,7 @@ SCENARIOS = [
         Params=OutageSettings,
         run=run_queue_each,
         diagram=diagram.draw_subscribers,
-        caption=shop.caption,
+        caption=subscribers.caption,
         outcome=outcomes.expect_independence,
         key_steps=KEY_STEPS,
         controls=OUTAGE_CONTROLS,

@@ -13,9 +13,9 @@ from lessons.reference.hardened_queue import HardenedQueue
 from lessons.reference.job_queue import JobQueue
 from lessons.simulation import facts
 from lessons.simulation.faults import Fault
+from lessons.simulation.recorded_fulfillment import RecordedFulfillment, open_database
 from lessons.simulation.recorder import Recorder
 from lessons.simulation.services import Browser, PaymentProvider, Service
-from lessons.simulation.shop import RecordedFulfillment, open_database
 
 
 def run_shop(settings: ShopSettings, recorder: Recorder) -> None:

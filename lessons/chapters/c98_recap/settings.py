@@ -3,8 +3,8 @@
 from dataclasses import dataclass
 
 from lessons.authoring import params
-from lessons.authoring.shop import RELAY, SUBSCRIBERS
-from lessons.simulation.shop import worker_name
+from lessons.authoring.subscribers import RELAY, SUBSCRIBERS
+from lessons.simulation.recorded_fulfillment import worker_name
 
 CHECKOUT = "checkout"
 CARD = "the payment provider"
