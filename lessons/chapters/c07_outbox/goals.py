@@ -4,13 +4,12 @@ from lessons.authoring.goals import Goal
 from lessons.authoring.moment import Moment
 from lessons.chapters.c07_outbox.outcomes import after_checkout
 from lessons.chapters.c07_outbox.puzzle import PUZZLE
-from lessons.chapters.c07_outbox.tables import rows
 from lessons.simulation import facts
 
 
 def extra_receipts(end: Moment) -> int:
     """Return how many more receipts were sent than orders were saved. A lost receipt makes it negative."""
-    return len(end.steps(facts.SideEffect, kind="receipt")) - len(rows(end, "orders"))
+    return len(end.steps(facts.SideEffect, kind="receipt")) - len(end.rows("orders"))
 
 
 GOALS = [

@@ -93,11 +93,8 @@ def draw_subscribers(moment: Moment) -> Diagram:
             boxes.append(subscriber_queue_box(moment, name))
         boxes += [subscribers.worker_box(moment, worker), subscribers.effect_box(moment, name)]
         claim, report = components.worker_wires(moment, worker, "jobs" if is_shared else name)
-        wires += [
-            replace(claim, reply=""),
-            report,
-            subscribers.effect_wire(moment, worker, name),
-        ]  # A reply wouldn't fit.
+        claim = replace(claim, reply="")  # A reply wouldn't fit.
+        wires += [claim, report, subscribers.effect_wire(moment, worker, name)]
     return Diagram(*ROWS, boxes, wires)
 
 
