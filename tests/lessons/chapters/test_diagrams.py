@@ -1,0 +1,38 @@
+"""Every box has room for its cards, in both layouts and at every step."""
+
+import pytest
+
+from lessons.authoring.diagram import Action, Box, Card
+from lessons.catalog import contents
+from tests.lessons.chapters.helpers import find_cramped_boxes, find_faults, variants
+
+ROW = Card("1001")
+ORDERS = Card("orders", heading=True)
+OUTBOX = Card("outbox", heading=True)
+
+
+@pytest.mark.parametrize("scenario", contents.scenarios(), ids=lambda scenario: scenario.slug)
+def test_no_card_overflows_its_box_and_no_table_hides_all_its_rows(scenario):
+    faults = []
+    for settings in dict.fromkeys(variants(scenario)):
+        faults += find_cramped_boxes(scenario.play(**vars(settings)))
+
+    assert not faults, "\n".join(faults)
+
+
+@pytest.mark.parametrize(
+    ("parts", "height", "fault"),
+    [
+        ({"cards": [ROW]}, 60, "a card overflows"),
+        ({"cards": [ROW], "footer": "1 unacked"}, 80, "a card overflows"),
+        ({"cards": [ROW], "actions": [Action("Claim", {})]}, 100, "a card overflows"),
+        ({"cards": [ROW, ROW]}, 80, "the count of hidden cards overflows"),
+        ({"cards": [ORDERS, ROW]}, 90, "the table orders shows none of its rows"),
+        ({"cards": [ORDERS, ROW, OUTBOX, ROW]}, 120, "the table outbox is hidden"),
+    ],
+)
+def test_the_check_reports_a_box_until_it_is_tall_enough(parts, height, fault):
+    box = Box("database", "Database", "database", **parts)
+
+    assert list(find_faults(box, 200, height)) == [fault]
+    assert list(find_faults(box, 200, height + 50)) == []
