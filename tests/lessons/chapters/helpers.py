@@ -104,9 +104,9 @@ def find_faults(box: Box, width: int, height: int) -> Iterator[str]:
 
     headings = [text.text for text in svg.findall(".//text[@class='heading']")]
     for cards in box.columns or [box.cards]:
-        yield from (
-            f"the table {card.label} is hidden" for card in cards if card.heading and card.label not in headings
-        )
+        for card in cards:
+            if card.heading and card.label not in headings:
+                yield f"the table {card.label} is hidden"
 
 
 def _find_floor(svg: ElementTree.Element, height: float) -> float:
