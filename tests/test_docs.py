@@ -3,14 +3,17 @@
 import re
 import subprocess
 import sys
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 
-from lessons.chapters.c05_redelivery import programs, scenarios
+from lessons.chapters.c05_redelivery import diagram, programs, scenarios
 from lessons.simulation import facts
+from tests.lessons.chapters.helpers import find_cramped_boxes
 from webapp import create_app
+from webapp.stage.svg import render_picture
 
 ROOT = Path(__file__).resolve().parent.parent
 
@@ -37,15 +40,29 @@ def paste(code, module):
     return names
 
 
-def test_the_example_of_a_scenario_runs_without_replacing_any_of_its_chapters_code():
+@pytest.fixture
+def example_scenario():
     section = read("docs/authoring.md").partition("### Add a scenario")[2]
     program, declaration = re.findall(r"```python\n(.*?)```", section, re.DOTALL)[:2]
 
     names = paste(declaration, scenarios)
     names["programs"] = SimpleNamespace(**paste(program, programs))
-    recording = names["RESTART"].record(names["RestartSettings"]())
+    return names["RESTART"]
 
-    assert sum(isinstance(step.fact, facts.SideEffect) for step in recording.steps) == 2
+
+def test_the_example_of_a_scenario_runs_without_replacing_any_of_its_chapters_code(example_scenario):
+    assert len(example_scenario.play().end.steps(facts.SideEffect)) == 2
+
+
+def test_the_example_of_a_diagram_has_room_for_the_example_of_a_scenario(example_scenario):
+    section = read("docs/authoring.md").partition("### Diagrams")[2]
+    code = re.search(r"```python\n(.*?)```", section, re.DOTALL)[1]
+    draw = paste(code, diagram)["draw_restart"]
+    run = replace(example_scenario, diagram=draw).play()
+
+    assert find_cramped_boxes(run) == []
+    assert "duplicate" in render_picture(draw(run.end), "wide")
+    assert "duplicate" in render_picture(draw(run.end), "tall")
 
 
 def test_the_boxes_that_the_docs_list_are_on_the_page_that_they_name(tmp_path):
