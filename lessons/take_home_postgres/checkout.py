@@ -46,7 +46,7 @@ FIND_ORDER = """
 SELECT order_id, customer_id, email, total_kobo, status
 FROM orders WHERE order_id = %(order_id)s
 """
-SAVE_AS_UNPAID = """
+SAVE_IF_NEW = """
 INSERT INTO orders (order_id, customer_id, email, total_kobo)
 VALUES (%(order_id)s, %(customer_id)s, %(email)s, %(total_kobo)s)
 ON CONFLICT (order_id) DO NOTHING
@@ -114,7 +114,7 @@ def pay(db: Connection[Any], card: Card, order: Order) -> None:
     Raises InvalidOrder, and any error from `card` or `db`.
     """
     _require_idle(db)
-    save_as_unpaid(db, order)  # so that every charge has a record
+    save_if_new(db, order)  # so that every charge has a record
     if is_paid(db, order):
         return  # providers forget a key, often after a day
     key = f"order-{order['order_id']}-charge"
@@ -200,12 +200,12 @@ def event_id(type: str, order: Order) -> str:
     return f"order-{order['order_id']}-{what_happened}"
 
 
-def save_as_unpaid(db: Connection[Any], order: Order) -> None:
+def save_if_new(db: Connection[Any], order: Order) -> None:
     """Save an order, unless it is already saved.
 
     Raises InvalidOrder if a field is missing or wrong.
     """
-    db.execute(SAVE_AS_UNPAID, _parse_order(order))
+    db.execute(SAVE_IF_NEW, _parse_order(order))
 
 
 def is_paid(db: Connection[Any], order: Order) -> bool:

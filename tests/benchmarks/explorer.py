@@ -53,7 +53,7 @@ def credit(db, event):
         db.execute(sql, [points_for(event.order), POINTS_CAP, event.order["customer_id"]])
 
 def checkout(db, queue, card, order):
-    save_as_unpaid(db, order)
+    save_if_new(db, order)
     card.charge(order, idempotency_key=order["order_id"])
     complete(db, order)
 

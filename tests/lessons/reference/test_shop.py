@@ -222,9 +222,9 @@ def test_pay_refuses_a_connection_that_would_not_save_the_order_before_it_charge
 DEFENSES = {
     "saving the order first": (
         "shop.py",
-        "    save_as_unpaid(db, order)\n    if is_paid(db, order):\n        return\n",
+        "    save_if_new(db, order)\n    if is_paid(db, order):\n        return\n",
         "    if is_paid(db, order):\n        return\n"
-        """    card.charge(order, f"order-{order['order_id']}-charge")\n    save_as_unpaid(db, order)\n""",
+        """    card.charge(order, f"order-{order['order_id']}-charge")\n    save_if_new(db, order)\n""",
     ),
     "skipping a paid order": ("shop.py", "if is_paid(db, order):", "if False:"),
     "the charge's key": ("shop.py", "order, idempotency_key=key", "order"),
