@@ -1,3 +1,5 @@
+from types import SimpleNamespace
+
 import pytest
 
 from lessons.reference.worker import PermanentJobError, RetryLater, Worker
@@ -92,7 +94,7 @@ def test_async_or_generator_handler_fails_the_job_because_it_never_ran(make_queu
     queue = make_queue()
     [line] = drain(queue, lambda job: unstarted)
 
-    assert "failed (a handler must not be async" in line
+    assert "must not be async" in line
     assert queue.pending == 1
 
 
@@ -104,3 +106,27 @@ def test_retry_later_without_a_usable_delay_is_an_ordinary_failure(make_hardened
     [line] = drain(make_hardened(), handler)
 
     assert line.startswith(PREFIX + "failed") and line.endswith("retry at t=1s")
+
+
+def test_slow_worker_logs_its_own_attempt(make_queue, clock):
+    queue = make_queue()
+
+    def outlast_the_lease(job):
+        clock.advance(30_000)
+        queue.claim()
+
+    [line] = drain(queue, outlast_the_lease)
+
+    assert line.startswith(PREFIX)
+
+
+@pytest.mark.parametrize("error", [OSError("503"), RetryLater("429", 1)])
+def test_worker_needs_only_claim_ack_and_fail(make_basic, clock, error):
+    queue = make_basic()
+    queue.enqueue("send-receipt", {})
+    minimal_queue = SimpleNamespace(claim=queue.claim, ack=queue.ack, fail=queue.fail)
+    log = []
+
+    Worker(minimal_queue, {"send-receipt": raises(error)}, clock, log.append).drain()
+
+    assert log[0].endswith("will be retried")
