@@ -12,18 +12,22 @@ from .database import DB
 from .orders import Order
 from .shop import SCHEMA, Fulfillment, pay
 
-ADA: Order = {
-    "order_id": 1001,
-    "customer_id": 7,
-    "email": "ada@example.com",
-    "total_kobo": 2_042_500,
+# To add a customer, add their order here.
+ORDERS: dict[str, Order] = {
+    "Ada": {
+        "order_id": 1001,
+        "customer_id": 7,
+        "email": "ada@example.com",
+        "total_kobo": 2_042_500,
+    },
+    "Bola": {
+        "order_id": 1002,
+        "customer_id": 8,
+        "email": "bola.example.com",  # a typo
+        "total_kobo": 755_000,
+    },
 }
-BOLA: Order = {
-    "order_id": 1002,
-    "customer_id": 8,
-    "email": "bola.example.com",  # a typo
-    "total_kobo": 755_000,
-}
+ADA = ORDERS["Ada"]
 
 
 class Crash(BaseException):
@@ -57,7 +61,7 @@ class FakeProvider:
 
 
 def tell_story(db: DB) -> None:
-    """Take two orders through a crash, a second click, an outage and a bad address."""
+    """Take the orders through crashes, a second click, outages and a bad address."""
     card = FakeProvider("the card provider")
     mailer = FakeProvider("the mail provider")
     warehouse = FakeProvider("the warehouse")
@@ -94,12 +98,22 @@ def tell_story(db: DB) -> None:
     print("\nThe lease of the worker that crashed expires.")
     work_for(seconds=20)
 
-    print("\nBola pays, but has mistyped the email address.")
-    pay(db, card, BOLA)
-    work_for(seconds=20)
+    warehouse.is_down = True
+    for name, order in ORDERS.items():
+        if name != "Ada":
+            print(f"\n{name} pays during a longer outage at the warehouse.")
+            pay(db, card, order)
+            work_for(seconds=20)
+
+    print("\nThe warehouse recovers, and an operator replays its dead letters.")
+    warehouse.is_down = False
+    queue = fulfillment.queues["warehouse"]
+    for job in queue.dead:
+        queue.replay(job.id)
+    work_for(seconds=1)
 
     print("\nTotals")
-    for name, order in (("Ada", ADA), ("Bola", BOLA)):
+    for name, order in ORDERS.items():
         print(
             f"  {name}: charges {count(card, order)}, receipts {count(mailer, order)},"
             f" parcels {count(warehouse, order)}, points {points(db, order)}"
@@ -128,8 +142,6 @@ def points(db: DB, order: Order) -> int:
 def main() -> None:
     with closing(sqlite3.connect(":memory:", isolation_level=None)) as db:
         db.executescript(SCHEMA)
-        for order in (ADA, BOLA):
-            db.execute("INSERT INTO loyalty VALUES (:customer_id, 0)", order)
         tell_story(db)
 
 

@@ -44,7 +44,7 @@ def add_to_outbox(db: DB, type: str, order: Order) -> None:
     """
     db.execute(
         "INSERT INTO outbox (event_id, type, payload) VALUES (?, ?, ?)",
-        (event_id(type, order), type, json.dumps(order)),
+        (event_id(type, order), type, json.dumps(dict(order))),
     )
 
 

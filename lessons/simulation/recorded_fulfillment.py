@@ -5,7 +5,7 @@ from collections.abc import Callable
 from lessons.reference import shop
 from lessons.reference.backoff import Random
 from lessons.reference.database import DB
-from lessons.reference.job_queue import JobQueue
+from lessons.reference.hardened_queue import HardenedQueue
 from lessons.reference.orders import Order
 from lessons.reference.worker import Handler, Worker
 from lessons.simulation.recorder import Recorder
@@ -34,7 +34,7 @@ class RecordedFulfillment(shop.Fulfillment):
         warehouse = recorder.faults.wrap(Warehouse(recorder))
         super().__init__(db, mailer, warehouse, recorder.clock, random, log)
 
-    def make_queue(self, name: str) -> JobQueue:
+    def make_queue(self, name: str) -> HardenedQueue:
         queue = self.recorder.watch(super().make_queue(name), name)
         return self.recorder.faults.wrap(queue)
 

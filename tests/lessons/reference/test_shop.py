@@ -57,6 +57,12 @@ def fail():
     raise ConnectionError("503")
 
 
+def is_inside_queue(frame):
+    while frame and not frame.f_code.co_filename.endswith("hardened_queue.py"):
+        frame = frame.f_back
+    return frame is not None
+
+
 class World:
     """A shop in which the process named `victim` crashes once, just before the `line`th line that it runs."""
 
@@ -90,7 +96,7 @@ class World:
     def _trace(self, frame, event, argument):
         # The queue stands for a server of its own, whose operations happen completely or not at all.
         module = frame.f_globals.get("__name__", "")
-        if not module.startswith(f"{self.module.__package__}.") or module.endswith(("job_queue", "backoff")):
+        if not module.startswith(f"{self.module.__package__}.") or is_inside_queue(frame):
             return None
         if event == "line":
             self.lines_left -= 1
@@ -210,6 +216,22 @@ def test_the_shop_handles(check):
     check(shop)
 
 
+def test_job_that_kills_its_worker_is_dead_lettered_and_can_be_replayed(db):
+    def crash():
+        raise Crash
+
+    world = World(shop, db)
+    world.warehouse.before_calls = [crash] * 5
+    world.click_pay(ADA)
+    world.work(rounds=120, round_ms=30_000)
+    assert world.totals()["dead letters"] == [("order-1001-paid:warehouse", 5)]
+
+    world.fulfillment.queues["warehouse"].replay("order-1001-paid:warehouse")
+    world.fulfillment.run_once()
+
+    assert world.totals()["picks"] == [1001]
+
+
 def test_pay_refuses_a_connection_that_would_not_save_the_order_before_it_charges():
     card = Provider()
     with closing(sqlite3.connect(":memory:")) as db, pytest.raises(ValueError, match="isolation_level=None"):
@@ -222,12 +244,13 @@ def test_pay_refuses_a_connection_that_would_not_save_the_order_before_it_charge
 DEFENSES = {
     "saving the order first": (
         "shop.py",
-        "    save_if_new(db, order)\n    if is_paid(db, order):\n        return\n",
-        "    if is_paid(db, order):\n        return\n"
-        """    card.charge(order, f"order-{order['order_id']}-charge")\n    save_if_new(db, order)\n""",
+        "    save_if_new(db, order)\n",
+        "    if not db.execute('SELECT 1 FROM orders WHERE order_id = :order_id', order).fetchone():\n"
+        """        card.charge(order, f"order-{order['order_id']}-charge")\n"""
+        "    save_if_new(db, order)\n",
     ),
     "skipping a paid order": ("shop.py", "if is_paid(db, order):", "if False:"),
-    "the charge's key": ("shop.py", "order, idempotency_key=key", "order"),
+    "the charge's key": ("shop.py", "idempotency_key=key", "idempotency_key=None"),
     "checkout's transaction": ("shop.py", "with transaction(db):", "if True:"),
     "one event per order": ("shop.py", "if mark_paid(db, order):", "if mark_paid(db, order) or True:"),
     "publishing before marking": (
