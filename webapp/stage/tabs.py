@@ -17,7 +17,6 @@ from webapp.stage.view_state import ViewState
 MAX_LOG_ROWS = 120
 # The code that uses a queue or a database, as opposed to the queue itself and the functions that only hold SQL.
 PROGRAM_FILES = ("/programs.py", "reference/worker.py")
-SHOP_FUNCTIONS = {"pay", "relay", "FanOut.enqueue", "send_receipt", "pick_items", "credit_points"}
 TONES = {
     "waiting": (facts.Enqueued, facts.Replayed),
     "leased": (facts.Claimed, facts.LeaseExpired, facts.LeaseRenewed),
@@ -118,7 +117,7 @@ def running_line(view: ViewState) -> RunningLine | None:
     calls = view.running_lines
     if not calls:
         return None
-    in_program = [call for call in calls if _is_program(call)]
+    in_program = [call for call in calls if _is_program(view, call)]
     names = _functions_in_text(view)
     in_text = [call for call in calls if excerpts.find_function_at(call.file, call.line).name in names]
     candidates = in_text or in_program or calls
@@ -129,10 +128,11 @@ def running_line(view: ViewState) -> RunningLine | None:
     return RunningLine(place, html, narration.details(view.moment.fact))
 
 
-def _is_program(place: SourceLine) -> bool:
+def _is_program(view: ViewState, place: SourceLine) -> bool:
     if place.file.endswith(PROGRAM_FILES):
         return True
-    return excerpts.find_function_at(place.file, place.line).name in SHOP_FUNCTIONS
+    declared = (*view.scenario.handlers, *view.scenario.steps_into)
+    return any(place.is_in(function) for function in declared)
 
 
 def _functions_in_text(view: ViewState) -> frozenset[str]:

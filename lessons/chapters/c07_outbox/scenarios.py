@@ -20,6 +20,7 @@ from lessons.chapters.c07_outbox.settings import (
     TransactionSettings,
 )
 from lessons.reference import hardened_outbox, orders, outbox
+from lessons.reference.shop import pay, send_receipt
 from lessons.simulation import facts
 from lessons.simulation.recorder import Recorder
 from lessons.simulation.services import Broker, Browser, Mailer, PaymentProvider
@@ -123,6 +124,7 @@ SCENARIOS = [
         intro="The shop is open, and every order should get a receipt.",
         Params=OutageSettings,
         run=run_outage,
+        steps_into=[outbox.relay],
         diagram=diagram.draw_outage,
         outcome=outcomes.after_outage,
         caption=tables.caption,
@@ -160,6 +162,7 @@ SCENARIOS = [
         intro="Your checkout runs here. If Ada's order is saved, she should get one receipt.",
         Params=FixSettings,
         run=run_arrangement,
+        steps_into=[outbox.relay],
         diagram=diagram.draw_arrangement,
         outcome=outcomes.after_checkout,
         caption=tables.caption,
@@ -171,6 +174,7 @@ SCENARIOS = [
         intro="Ada is about to order. Checkout only writes to the database.",
         Params=TransactionSettings,
         run=run_transaction,
+        steps_into=[outbox.relay],
         diagram=diagram.draw_outbox,
         outcome=outcomes.after_checkout,
         caption=tables.caption,
@@ -205,6 +209,7 @@ SCENARIOS = [
         intro="Ada is about to order, and her receipt goes through the outbox.",
         Params=RelayCrashSettings,
         run=run_relay_crash,
+        steps_into=[outbox.relay, send_receipt],
         diagram=diagram.draw_relay,
         outcome=outcomes.after_relay_crash,
         caption=tables.caption,
@@ -225,6 +230,7 @@ SCENARIOS = [
         intro="Ada is about to pay for order 1001. If she sees an error, she'll click Pay again.",
         Params=PaySettings,
         run=run_payment,
+        steps_into=[pay, outbox.relay],
         diagram=diagram.draw_payment,
         outcome=outcomes.after_payment,
         caption=tables.payment_caption,
@@ -242,6 +248,7 @@ SCENARIOS = [
         intro="Two events are in the outbox, and Ada's is too large for the queue. The relay allows 2 attempts.",
         Params=RejectionSettings,
         run=run_rejection,
+        steps_into=[hardened_outbox.relay],
         diagram=diagram.draw_outbox,
         outcome=outcomes.after_rejection,
         caption=tables.caption,
@@ -259,6 +266,7 @@ SCENARIOS = [
         intro="Ada's event is in the outbox, and Bola is about to order. There is only one relay.",
         Params=HeldRowSettings,
         run=run_held_row,
+        steps_into=[outbox.relay, hardened_outbox.relay],
         diagram=diagram.draw_relay,
         outcome=outcomes.after_held_row,
         caption=tables.caption,
@@ -275,6 +283,7 @@ SCENARIOS = [
         intro="Checkout handles two orders at once, each in its own transaction. Ada's is the slower one.",
         Params=LateCommitSettings,
         run=run_late_commit,
+        steps_into=[outbox.relay],
         diagram=diagram.draw_late_commit,
         outcome=outcomes.after_late_commit,
         caption=tables.caption,

@@ -11,9 +11,10 @@ from lessons.chapters.c08_fan_out.services import OrderPage
 from lessons.chapters.c08_fan_out.settings import OneJobSettings, OutageSettings, PublishSettings, UpdateSettings
 from lessons.reference.backoff import exponential_backoff
 from lessons.reference.database import DB
+from lessons.reference.fan_out import FanOut
 from lessons.reference.idempotent_consumer import credit_points
 from lessons.reference.orders import save_order
-from lessons.reference.outbox import add_to_outbox
+from lessons.reference.outbox import add_to_outbox, relay
 from lessons.reference.shop import pick_items, send_receipt
 from lessons.reference.worker import Worker
 from lessons.simulation import facts
@@ -117,6 +118,8 @@ KEY_STEPS = {
 }
 OUTAGE_CONTROLS = [Control("subscriber"), Control("duration", ["3s", "1m"])]
 
+SHOP_FUNCTIONS = [relay, FanOut.enqueue, send_receipt, pick_items, credit_points]
+
 SCENARIOS = [
     Scenario(
         name="published-twice",
@@ -124,6 +127,7 @@ SCENARIOS = [
         intro="Ada has paid, and the event is in the outbox. Three subscribers need to know.",
         Params=PublishSettings,
         run=run_publish,
+        steps_into=SHOP_FUNCTIONS,
         diagram=diagram.draw_subscribers,
         caption=subscribers.caption,
         outcome=outcomes.expect_each_once,
@@ -135,6 +139,7 @@ SCENARIOS = [
         intro="A single job does all three subscribers' work, one call after another.",
         Params=OneJobSettings,
         run=run_one_job,
+        steps_into=SHOP_FUNCTIONS,
         diagram=diagram.draw_one_job,
         caption=subscribers.caption,
         outcome=outcomes.expect_independence,
@@ -147,6 +152,7 @@ SCENARIOS = [
         intro="Each subscriber has its own queue and its own worker.",
         Params=OutageSettings,
         run=run_queue_each,
+        steps_into=SHOP_FUNCTIONS,
         diagram=diagram.draw_subscribers,
         caption=subscribers.caption,
         outcome=outcomes.expect_independence,

@@ -9,8 +9,12 @@ from lessons.authoring.scenario import Control, Scenario, first, nth
 from lessons.chapters.c98_recap import diagram, outcomes, programs, shop_diagram, shop_story
 from lessons.chapters.c98_recap.designs import CRASH_POINTS, DESIGNS, DesignSettings
 from lessons.chapters.c98_recap.settings import CHECKOUT, SERVICES, ShopSettings
+from lessons.reference.fan_out import FanOut
 from lessons.reference.hardened_queue import HardenedQueue
+from lessons.reference.idempotent_consumer import credit_points
 from lessons.reference.job_queue import JobQueue
+from lessons.reference.outbox import relay
+from lessons.reference.shop import pay, pick_items, send_receipt
 from lessons.simulation import facts
 from lessons.simulation.faults import Fault
 from lessons.simulation.recorded_fulfillment import RecordedFulfillment, open_database
@@ -60,6 +64,8 @@ SHOP = Scenario(
     intro="Ada is about to pay. She should be charged once, and get a receipt, a parcel and her points.",
     Params=ShopSettings,
     run=run_shop,
+    handlers=[send_receipt, pick_items, credit_points],
+    steps_into=[pay, relay, FanOut.enqueue],
     diagram=shop_diagram.draw,
     outcome=shop_story.outcome,
     caption=shop_story.caption,
@@ -89,6 +95,7 @@ CRASH = Scenario(
     intro=f"Ada places an order that should earn her {outcomes.EARNED} loyalty points.",
     Params=DesignSettings,
     run=run_design,
+    steps_into=[relay, credit_points],
     diagram=diagram.draw,
     outcome=outcomes.outcome,
     caption=outcomes.caption,
