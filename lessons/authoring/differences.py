@@ -1,0 +1,41 @@
+"""What a change of settings did to a run. A control plays these steps, so that its effect is seen at once."""
+
+from lessons.authoring.scenario import MAX_PACED_STEPS, Run
+
+MAX_STEPS = 3
+"""How many steps are played before the last one."""
+
+
+def end_alike(run: Run, previous: Run) -> bool:
+    """Return whether two runs end with the same verdict or the same picture, so that a change is easy to miss."""
+    if run.outcome().label == previous.outcome().label:
+        return True
+    return run.scenario.diagram(run.end).boxes == previous.scenario.diagram(previous.end).boxes
+
+
+def steps_that_differ(run: Run, previous: Run) -> list[int]:
+    """Return a few steps that set a run apart from the previous one, in order and followed by its last step.
+
+    If the change only took steps away, these are some of the run's highlights instead.
+    """
+    first_by_wording: dict[str, int] = {}
+    for number in _find_changes(run, previous) or run.highlights[:-1]:
+        first_by_wording.setdefault(run.wording(number), number)
+    numbers = list(first_by_wording.values())
+    if len(numbers) > MAX_STEPS:  # Keep how the difference begins, and what it leads to.
+        numbers = [*numbers[: MAX_STEPS - 1], numbers[-1]]
+    return [*numbers, run.last]
+
+
+def _find_changes(run: Run, previous: Run) -> list[int]:
+    """Return the first step with a new caption, and the key steps and evidence after it that are new or retimed."""
+    if max(run.last, previous.last) > MAX_PACED_STEPS:  # Writing the captions would hold up the server.
+        return []
+    old_steps = {(previous.at(number).now_ms, previous.caption(number)) for number in previous.stops}
+    old_captions = {caption for _, caption in old_steps}
+    important = {*run.key_steps.values(), *(step.number for step in run.outcome().evidence)}
+
+    played = [number for number in run.stops[1:-1] if not run.is_bookkeeping(number)]
+    changed = [number for number in played if (run.at(number).now_ms, run.caption(number)) not in old_steps]
+    first_new = next((number for number in changed if run.caption(number) not in old_captions), 0)
+    return [number for number in changed if number == first_new or (number > first_new and number in important)]
