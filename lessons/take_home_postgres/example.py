@@ -1,103 +1,199 @@
-"""A small shop to run from a terminal. README.md has the commands."""
+"""Run the shop from a terminal. README.md has the commands."""
 
 import argparse
 import logging
 import os
 import signal
+import sys
 import time
-from typing import Any
+from threading import Event, Thread
 
 import psycopg
 
-from . import checkout, idempotent_consumer, job_queue, outbox
+from .database import DB, connect, transaction
+from .orders import InvalidOrder, Order
+from .shop import SCHEMA, Fulfillment, pay
 
 IDLE_SLEEP_S = 1
+RESTART_DELAY_S = 5
+
+logger = logging.getLogger(__name__)
 
 
-class PrintingProvider:
-    """Stands in for the card and the mail provider. Real ones must honor the key."""
+class FakeProvider:
+    """Stands in for an outside service. A real one must ignore a repeated key."""
 
-    def charge(self, order: checkout.Order, idempotency_key: str) -> None:
-        print(f"Charged {order['total_kobo']} kobo ({idempotency_key})", flush=True)
+    def __init__(self, name: str) -> None:
+        self.name = name
 
-    def send_receipt(self, order: checkout.Order, idempotency_key: str) -> None:
-        print(f"Sent a receipt to {order['email']} ({idempotency_key})", flush=True)
+    def call(self, order: Order, idempotency_key: str) -> None:
+        logger.info("%s receives %s", self.name, idempotency_key)
 
-
-def connect(url: str) -> psycopg.Connection[Any]:
-    """Open a connection with the settings that this package depends on."""
-    # Prepared statements are off. They can fail behind a pooler, and a plan that was
-    # made while the queue was nearly empty scans the whole table once it fills up.
-    db = psycopg.connect(url, autocommit=True, prepare_threshold=None)
-    # At a stricter level, processes that want the same row get serialization errors.
-    # The first line covers `db.transaction()`, even behind a pooler, and the second
-    # covers the statements outside those blocks.
-    db.isolation_level = psycopg.IsolationLevel.READ_COMMITTED
-    db.execute("SET default_transaction_isolation = 'read committed'")
-    # Without this, a process that freezes inside a transaction keeps its row locks.
-    db.execute("SET idle_in_transaction_session_timeout = '1min'")
-    return db
+    # One fake plays the card provider, the mail provider and the warehouse.
+    charge = send_receipt = pick_items = call
 
 
-def create_tables(db: psycopg.Connection[Any]) -> None:
-    with db.transaction():
-        for module in (checkout, outbox, job_queue, idempotent_consumer):
-            db.execute(module.SCHEMA)
-    print("Created the tables")
+def make_fulfillment(db: DB) -> Fulfillment:
+    """Connect the subscribers to their providers. Every thread calls this."""
+    mailer = FakeProvider("the mail provider")
+    warehouse = FakeProvider("the warehouse")
+    fulfillment = Fulfillment(db, mailer, warehouse)
+    return fulfillment
 
 
-def click_pay(db: psycopg.Connection[Any], order_id: int) -> None:
+def click_pay(db: DB, order_id: int, email: str) -> None:
     """Do what your request handler does when a customer clicks Pay."""
     order = {
         "order_id": order_id,
         "customer_id": 7,
-        "email": "ada@example.com",
+        "email": email,
         "total_kobo": 2_042_500,
     }
-    checkout.pay(db, PrintingProvider(), order)
+    pay(db, FakeProvider("the card provider"), order)
     print(f"Confirmed order {order_id}")
 
 
-def work(db: psycopg.Connection[Any]) -> None:
-    """Run the relay and the worker until Ctrl-C or SIGTERM. Any number can run at once.
+def create_tables(db: DB) -> None:
+    with transaction(db):
+        db.execute(SCHEMA)
+    print("The tables are ready")
 
-    An error ends the process, so run it under a supervisor that restarts it.
+
+def list_dead_letters(db: DB) -> None:
+    queues = make_fulfillment(db).queues.values()
+    jobs = [job for queue in queues for job in queue.dead]
+    for job in jobs:
+        print(f"{job.id} failed on attempt {job.attempts}: {job.last_error}")
+    if not jobs:
+        print("There are no dead letters")
+
+
+def replay(db: DB, job_id: str) -> None:
+    for queue in make_fulfillment(db).queues.values():
+        if queue.replay(job_id):
+            print(f"{job_id} is back in the {queue.name} queue")
+            return
+    sys.exit(f"{job_id} isn't a dead letter. The dead-letters command lists them.")
+
+
+def work(url: str, subscriber: str | None) -> None:
+    """Run one subscriber's worker, or the relay and every worker, until stopped.
+
+    Each has its own thread and connection, so a provider that hangs delays only its
+    own subscriber.
     """
-    is_stopping = False
+    check_database(url)
+    with connect(url) as db:
+        names = list(make_fulfillment(db).workers)
+    if subscriber is not None and subscriber not in names:
+        sys.exit(f"Unknown subscriber {subscriber!r}. Choose from: {', '.join(names)}.")
 
-    def stop(*_: object) -> None:
-        nonlocal is_stopping
-        is_stopping = True  # finish the current job first
+    stop = stop_on_signal()
+    if subscriber is not None:
+        keep_running(url, subscriber, stop)
+        return
+    threads = [Thread(target=keep_running, args=(url, name, stop)) for name in names]
+    for thread in threads:
+        thread.start()
+    keep_running(url, None, stop)
+    for thread in threads:
+        thread.join()
 
-    signal.signal(signal.SIGINT, stop)
-    signal.signal(signal.SIGTERM, stop)
-    queue = job_queue.JobQueue(db)
-    mailer = PrintingProvider()
-    while not is_stopping:
-        published = checkout.relay(db, queue)
-        handled = checkout.worker(db, queue, mailer)
-        if not published and not handled:
+
+def check_database(url: str) -> None:
+    """Raise psycopg.Error for a wrong URL or missing tables, which no restart fixes."""
+    with connect(url) as db:
+        db.execute("SELECT FROM outbox, jobs LIMIT 0")
+
+
+def keep_running(url: str, subscriber: str | None, stop: Event) -> None:
+    """Run a subscriber's worker, or the relay for None. Restart it after an error."""
+    name = f"the {subscriber} worker" if subscriber else "the relay"
+    while not stop.is_set():
+        try:
+            with connect(url) as db:
+                poll(make_fulfillment(db), subscriber, stop)
+        except BaseException:  # even sys.exit() would end only this thread, silently
+            logger.exception("%s failed, and restarts in %d s", name, RESTART_DELAY_S)
+            time.sleep(RESTART_DELAY_S)
+
+
+def poll(fulfillment: Fulfillment, subscriber: str | None, stop: Event) -> None:
+    while not stop.is_set():
+        if subscriber is None:
+            had_work = fulfillment.relay() > 0
+        else:
+            had_work = fulfillment.workers[subscriber].run_once()
+        if not had_work:
             time.sleep(IDLE_SLEEP_S)
 
 
-def main() -> None:
+def stop_on_signal() -> Event:
+    """Return an event that Ctrl+C or SIGTERM sets, so that running jobs can finish."""
+    stop = Event()
+
+    def handle(number: int, frame: object) -> None:
+        signal.signal(number, signal.SIG_DFL)  # a second signal stops at once
+        stop.set()
+
+    signal.signal(signal.SIGINT, handle)
+    signal.signal(signal.SIGTERM, handle)
+    return stop
+
+
+def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m shop.example")
     commands = parser.add_subparsers(dest="command", required=True)
-    commands.add_parser("setup", help="create the tables")
-    commands.add_parser("pay", help="click Pay").add_argument("order_id", type=int)
-    commands.add_parser("work", help="run the relay and the worker")
-    args = parser.parse_args()
-    if not (url := os.environ.get("DATABASE_URL")):
-        parser.error("set DATABASE_URL, for example to postgresql:///shop")
+    commands.add_parser("setup", help="create the tables that are missing")
 
-    logging.basicConfig(level=logging.INFO)
+    command = commands.add_parser("pay", help="click Pay")
+    command.add_argument("order_id", type=int)
+    command.add_argument("--email", default="ada@example.com")
+
+    command = commands.add_parser("work", help="run the relay and every worker")
+    command.add_argument("subscriber", nargs="?", help="run only this one's worker")
+
+    commands.add_parser("relay", help="run only the relay")
+    commands.add_parser("dead-letters", help="list the dead letters")
+
+    command = commands.add_parser("replay", help="put a dead letter back in its queue")
+    command.add_argument("job_id")
+    return parser.parse_args()
+
+
+def run_command(url: str, args: argparse.Namespace) -> None:
     with connect(url) as db:
-        if args.command == "setup":
-            create_tables(db)
-        elif args.command == "pay":
-            click_pay(db, args.order_id)
+        match args.command:
+            case "setup":
+                create_tables(db)
+            case "pay":
+                click_pay(db, args.order_id, args.email)
+            case "dead-letters":
+                list_dead_letters(db)
+            case "replay":
+                replay(db, args.job_id)
+
+
+def main() -> None:
+    args = parse_arguments()
+    url = os.environ.get("DATABASE_URL")
+    if not url:
+        sys.exit("Set DATABASE_URL, for example to postgresql:///shop.")
+    logging.basicConfig(level=logging.INFO, format="%(message)s", stream=sys.stdout)
+    try:
+        if args.command == "work":
+            work(url, args.subscriber)
+        elif args.command == "relay":
+            check_database(url)
+            keep_running(url, None, stop_on_signal())
         else:
-            work(db)
+            run_command(url, args)
+    except InvalidOrder as error:
+        sys.exit(f"Invalid order: {error}")
+    except psycopg.errors.UndefinedTable as error:
+        sys.exit(f"Run the setup command first: {error.diag.message_primary}")
+    except psycopg.Error as error:
+        sys.exit(f"Error from the database at DATABASE_URL: {error}")
 
 
 if __name__ == "__main__":

@@ -1,52 +1,31 @@
 """An idempotent consumer on PostgreSQL, safe against concurrent duplicates."""
 
-from collections.abc import AsyncGenerator, Awaitable, Callable, Generator
-from typing import Any
-
-from psycopg import Connection
-from psycopg.pq import TransactionStatus
+from .database import DB, transaction
+from .job_queue import JobRow
+from .orders import Order
 
 SCHEMA = """
-CREATE TABLE processed_messages (
+CREATE TABLE IF NOT EXISTS loyalty (
+    customer_id bigint PRIMARY KEY,
+    points      bigint NOT NULL
+);
+CREATE TABLE IF NOT EXISTS processed_messages (
     message_id   text PRIMARY KEY,
     processed_at timestamptz NOT NULL DEFAULT now()
 );
 """
 
-
-def process_once(
-    db: Connection[Any], consumer: str, event_id: str, handle: Callable[[], object]
-) -> bool:
-    """Call `handle` unless `consumer` has already processed the event.
-
-    Return whether it was called. Ack the message either way, but not if this raises.
-    `consumer` names the handler, such as "loyalty", and is the same in every process.
-    The recorded ID joins the two, as in "order-1001-paid:loyalty", so consumers of the
-    same event can share the table.
-
-    `handle` must write through `db`, so that its changes and the processed-message
-    record commit together. A call to another service needs an idempotency key instead.
-    To recover from a database error, `handle` needs its own `with db.transaction():`.
-
-    Raises ValueError without autocommit, TypeError if `handle` is async or a generator,
-    and RuntimeError if `handle` aborted the transaction without raising an error.
-    """
-    if not db.autocommit:  # the block below could be a savepoint that never commits
-        raise ValueError("a consumer's connection needs autocommit=True")
-    message_id = f"{event_id}:{consumer}"
-    with db.transaction():
-        if not mark_processed(db, message_id):
-            return False
-        if isinstance(handle(), Awaitable | Generator | AsyncGenerator):
-            raise TypeError("handle must be a plain function, not async or a generator")
-        # After an error, even a caught one, PostgreSQL turns COMMIT into ROLLBACK.
-        if db.info.transaction_status == TransactionStatus.INTRANS:
-            return True
-    # This line is also reached if `handle` raised psycopg.Rollback.
-    raise RuntimeError(f"the handler aborted the transaction for {message_id}")
+KOBO_PER_POINT = 10_000
 
 
-def mark_processed(db: Connection[Any], message_id: str) -> bool:
+def credit_points(db: DB, job: JobRow) -> None:
+    """Add an order's points on the first delivery, and skip duplicates."""
+    with transaction(db):
+        if mark_processed(db, job.id):
+            add_points(db, job.payload)
+
+
+def mark_processed(db: DB, message_id: str) -> bool:
     """Record a message ID. Return False if it was already recorded.
 
     Call this first in the transaction that has the effect. A concurrent duplicate waits
@@ -61,3 +40,21 @@ def mark_processed(db: Connection[Any], message_id: str) -> bool:
         (message_id,),
     )
     return inserted.fetchone() is not None
+
+
+def add_points(db: DB, order: Order) -> None:
+    """Add an order's points, and open the customer's account if there is none."""
+    # This is one statement, so that two workers can't lose an update.
+    db.execute(
+        """
+        INSERT INTO loyalty (customer_id, points) VALUES (%s, %s)
+        ON CONFLICT (customer_id)
+        DO UPDATE SET points = loyalty.points + excluded.points
+        """,
+        (order["customer_id"], points_for(order)),
+    )
+
+
+def points_for(order: Order) -> int:
+    """Return one point for every full 100 naira. A naira is 100 kobo."""
+    return order["total_kobo"] // KOBO_PER_POINT

@@ -1,4 +1,4 @@
-"""A job queue in one PostgreSQL table, safe for any number of workers.
+"""Named job queues in one PostgreSQL table, safe for any number of workers.
 
 `enqueue` works on any connection and joins its transaction, so a job can be saved
 atomically with your own data. Give each worker its own connection, opened with
@@ -22,22 +22,25 @@ from psycopg.rows import class_row, tuple_row
 from psycopg.types.json import Jsonb
 
 SCHEMA = """
-CREATE TABLE jobs (
-    id         text PRIMARY KEY,
+CREATE TABLE IF NOT EXISTS jobs (
+    queue      text NOT NULL DEFAULT 'default',
+    id         text NOT NULL,
     type       text NOT NULL,
     payload    jsonb NOT NULL,
     run_at     timestamptz NOT NULL,  -- hidden until then, by a lease or a retry delay
     attempts   integer NOT NULL DEFAULT 0,
     token      uuid UNIQUE,           -- identifies the current delivery
     last_error text,
-    dead       boolean NOT NULL DEFAULT false
+    dead       boolean NOT NULL DEFAULT false,
+    PRIMARY KEY (queue, id)
 );
-CREATE INDEX jobs_ready ON jobs (run_at) WHERE NOT dead;
+CREATE INDEX IF NOT EXISTS jobs_ready ON jobs (queue, run_at) WHERE NOT dead;
 """
 # The columns are listed because, with SELECT *, adding a column to the table would
 # break every running worker.
 COLUMNS = """
-    id, type, payload::text AS payload_json, run_at, attempts, token, last_error, dead
+    queue, id, type, payload::text AS payload_json,
+    run_at, attempts, token, last_error, dead
 """
 
 logger = logging.getLogger(__name__)
@@ -45,6 +48,7 @@ logger = logging.getLogger(__name__)
 
 @dataclass(frozen=True)
 class JobRow:
+    queue: str
     id: str
     type: str
     payload_json: str
@@ -89,11 +93,13 @@ class RetryPolicy:
 
 @dataclass
 class JobQueue:
-    """A client of the queue. By default, it retries a job for 6.5 to 13 hours.
+    """A client of one queue. By default, it retries a job for 6.5 to 13 hours.
 
     That suits a receipt, but not a login code. `policies` overrides `max_attempts` and
     `backoff` by job type, as in `{"send-login-code": RetryPolicy(max_attempts=5)}`.
-    Any worker can claim any job, so give every worker the same settings.
+
+    Clients with the same `name` share their jobs, so give them the same settings.
+    They never see the jobs or the dead letters of another queue.
     """
 
     db: Connection[Any]
@@ -102,6 +108,7 @@ class JobQueue:
     backoff: Callable[[int], int] = default_backoff
     clock: Callable[[], datetime] | None = None  # for tests
     policies: Mapping[str, RetryPolicy] = field(default_factory=dict)
+    name: str = "default"
 
     def __post_init__(self) -> None:
         if self.max_attempts < 1 or self.lease_ms < 1:
@@ -110,12 +117,14 @@ class JobQueue:
     def enqueue(
         self, type: str, payload: Mapping[str, Any], id: str | None = None
     ) -> str | None:
-        """Add a job and return its ID, or None if that ID is already in the table."""
+        """Add a job and return its ID, or None if that ID is already in this queue."""
         job = self._fetch(
             f"""
-            INSERT INTO jobs (id, type, payload, run_at) VALUES (%s, %s, %s, %s)
-            ON CONFLICT (id) DO NOTHING RETURNING {COLUMNS}
+            INSERT INTO jobs (queue, id, type, payload, run_at)
+            VALUES (%s, %s, %s, %s, %s)
+            ON CONFLICT (queue, id) DO NOTHING RETURNING {COLUMNS}
             """,
+            self.name,
             id or str(uuid4()),
             type,
             Jsonb(dict(payload)),
@@ -172,9 +181,9 @@ class JobQueue:
             self.db.execute(
                 """
                 UPDATE jobs SET run_at = %s, token = NULL, last_error = %s
-                WHERE id = %s
+                WHERE queue = %s AND id = %s
                 """,
-                (retry_at, error, job.id),
+                (retry_at, error, job.queue, job.id),
             )
             return "retry"
 
@@ -183,20 +192,22 @@ class JobQueue:
         with self._transaction():
             query = f"""
                 UPDATE jobs SET dead = false, attempts = 0, run_at = %s
-                WHERE id = %s AND dead RETURNING {COLUMNS}
+                WHERE queue = %s AND id = %s AND dead RETURNING {COLUMNS}
             """
-            return self._fetch(query, self._now(), id) is not None
+            return self._fetch(query, self._now(), self.name, id) is not None
 
     @property
     def pending(self) -> int:
         """Count the jobs that are ready, leased or waiting for a retry."""
-        return int(self._fetch_value("SELECT count(*) FROM jobs WHERE NOT dead"))
+        query = "SELECT count(*) FROM jobs WHERE queue = %s AND NOT dead"
+        return int(self._fetch_value(query, self.name))
 
     @property
     def dead(self) -> list[JobRow]:
         """List the dead-letter queue. Monitor it: nothing else reads these jobs."""
-        query = f"SELECT {COLUMNS} FROM jobs WHERE dead ORDER BY run_at"
-        return self.db.cursor(row_factory=class_row(JobRow)).execute(query).fetchall()
+        query = f"SELECT {COLUMNS} FROM jobs WHERE queue = %s AND dead ORDER BY run_at"
+        jobs = self.db.cursor(row_factory=class_row(JobRow))
+        return jobs.execute(query, (self.name,)).fetchall()
 
     def _policy(self, job: JobRow) -> RetryPolicy:
         return self.policies.get(job.type, RetryPolicy(self.max_attempts, self.backoff))
@@ -218,10 +229,11 @@ class JobQueue:
         # SKIP LOCKED passes over a row that another worker is claiming right now.
         return self._fetch(
             f"""
-            SELECT {COLUMNS} FROM jobs WHERE NOT dead AND run_at <= %s
+            SELECT {COLUMNS} FROM jobs WHERE queue = %s AND NOT dead AND run_at <= %s
             ORDER BY run_at LIMIT 1
             FOR UPDATE SKIP LOCKED
             """,
+            self.name,
             self._now(),
         )
 
@@ -235,25 +247,29 @@ class JobQueue:
         return self._fetch(
             f"""
             UPDATE jobs SET attempts = attempts + 1, token = %s, run_at = %s
-            WHERE id = %s RETURNING {COLUMNS}
+            WHERE queue = %s AND id = %s RETURNING {COLUMNS}
             """,
             uuid4(),
             hidden_until,
+            job.queue,
             job.id,
         )
 
     def _dead_letter(self, job: JobRow, error: str) -> None:
         self.db.execute(
-            "UPDATE jobs SET dead = true, token = NULL, last_error = %s WHERE id = %s",
-            (error, job.id),
+            """
+            UPDATE jobs SET dead = true, token = NULL, last_error = %s
+            WHERE queue = %s AND id = %s
+            """,
+            (error, job.queue, job.id),
         )
 
     def _fetch(self, query: str, *params: object) -> JobRow | None:
         jobs = self.db.cursor(row_factory=class_row(JobRow))
         return jobs.execute(query, params).fetchone()
 
-    def _fetch_value(self, query: str) -> Any:
-        [(value,)] = self.db.cursor(row_factory=tuple_row).execute(query)
+    def _fetch_value(self, query: str, *params: object) -> Any:
+        [(value,)] = self.db.cursor(row_factory=tuple_row).execute(query, params)
         return value
 
     def _transaction(self) -> AbstractContextManager[object]:

@@ -10,7 +10,7 @@ from psycopg.rows import class_row, tuple_row
 from psycopg.types.json import Jsonb
 
 SCHEMA = """
-CREATE TABLE outbox (
+CREATE TABLE IF NOT EXISTS outbox (
     id         bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
     event_id   text NOT NULL UNIQUE,
     type       text NOT NULL,
@@ -21,7 +21,8 @@ CREATE TABLE outbox (
     parked     boolean NOT NULL DEFAULT false,  -- out of attempts: alert on these
     sent_at    timestamptz                      -- delete sent rows after a few days
 );
-CREATE INDEX outbox_unsent ON outbox (id) WHERE sent_at IS NULL AND NOT parked;
+CREATE INDEX IF NOT EXISTS outbox_unsent ON outbox (id)
+WHERE sent_at IS NULL AND NOT parked;
 """
 
 Publish = Callable[[str, dict[str, Any], str], object]
@@ -157,11 +158,11 @@ def _record_failure(
                 + least(2 ^ least(failures, 12), 3600) * interval '1 second'
         WHERE id = %s
         """,
-        (max_attempts, _storable(_error_text(error), db.info.encoding), id),
+        (max_attempts, _storable(error_text(error), db.info.encoding), id),
     )
 
 
-def _error_text(error: Exception) -> str:
+def error_text(error: Exception) -> str:
     """Return an error's class and message, or only its class if `__str__` fails."""
     try:
         return f"{type(error).__name__}: {error}"

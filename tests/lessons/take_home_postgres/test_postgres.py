@@ -13,6 +13,7 @@ from lessons.chapters.d02_testing import queue_tests
 from lessons.reference.clock import ManualClock
 from lessons.take_home_postgres import idempotent_consumer as consumer
 from lessons.take_home_postgres import job_queue, outbox
+from lessons.take_home_postgres.database import transaction
 
 PROMISES = [name for name in vars(queue_tests) if name.startswith("test_")]
 LEASE_MS = 30_000
@@ -41,6 +42,14 @@ def column(db, query):
     return db.cursor(row_factory=psycopg.rows.scalar_row).execute(query).fetchall()
 
 
+def process_once(db, handle):
+    """Handle one delivery as the shop's consumers do, and return whether it was the first."""
+    with transaction(db):
+        if is_new := consumer.mark_processed(db, "order-1-paid:loyalty"):
+            handle()
+    return is_new
+
+
 def as_datetime(clock):
     return lambda: datetime(2000, 1, 1, tzinfo=UTC) + timedelta(milliseconds=clock.now())
 
@@ -63,6 +72,23 @@ def test_queue_keeps_the_lessons_promise(promise, db, monkeypatch):
     monkeypatch.setattr(queue_tests, "JobQueue", postgres_queue)
 
     getattr(queue_tests, promise)()
+
+
+def test_queues_with_different_names_share_nothing_even_for_the_same_id(db):
+    email = job_queue.JobQueue(db, name="email", backoff=lambda attempt: 0)
+    warehouse = job_queue.JobQueue(db, name="warehouse")
+    warehouse.enqueue("pick-items", {}, "a")
+    assert (email.claim(), email.pending) == (None, 0)
+
+    assert email.enqueue("send-receipt", {}, "a") == "a"
+    email.fail(email.claim().token, "503")
+    email.fail(email.claim().token, "invalid address", permanent=True)
+
+    assert (warehouse.dead, warehouse.replay("a")) == ([], False)
+    job = warehouse.claim()
+    assert (job.type, job.attempts, job.last_error) == ("pick-items", 1, None)
+    warehouse.ack(job.token)
+    assert email.replay("a")
 
 
 def test_all_five_promises_are_checked():
@@ -338,7 +364,7 @@ def test_without_autocommit_a_producer_works_and_everything_else_refuses(db, con
         lambda: queue.replay(job.id),
         lambda: outbox.relay_batch(manual, print),
         lambda: outbox.requeue(manual, 1),
-        lambda: consumer.process_once(manual, "loyalty", "order-1-paid", print),
+        lambda: process_once(manual, print),
     ]:
         with pytest.raises(ValueError, match="autocommit=True"):
             action()
@@ -491,11 +517,8 @@ def test_function_that_would_never_run_is_refused(db, unstarted):
     outbox.add_to_outbox(db, "order-paid", {}, "order-1-paid")
 
     assert outbox.relay_batch(db, lambda *message: unstarted) == 0
-    with pytest.raises(TypeError, match="async"):
-        consumer.process_once(db, "loyalty", "order-1-paid", lambda: unstarted)
 
     assert "async" in column(db, "SELECT last_error FROM outbox WHERE sent_at IS NULL")[0]
-    assert consumer.process_once(db, "loyalty", "order-1-paid", print)
 
 
 def test_rejected_row_is_retried_for_hours_by_default(db):
@@ -569,8 +592,8 @@ def test_connection_error_ends_the_batch_and_its_event_does_not_block_the_others
 def test_concurrent_duplicate_waits_and_runs_only_if_the_first_delivery_rolls_back(first_rolls_back, db, connect):
     with ThreadPoolExecutor() as pool:
         with db.transaction(force_rollback=first_rolls_back):
-            assert consumer.process_once(db, "loyalty", "order-1-paid", lambda: None)
-            duplicate = pool.submit(consumer.process_once, connect(), "loyalty", "order-1-paid", lambda: None)
+            assert process_once(db, lambda: None)
+            duplicate = pool.submit(process_once, connect(), lambda: None)
             while not duplicate.done() and not db.execute("SELECT 1 FROM pg_locks WHERE NOT granted").fetchone():
                 time.sleep(0.01)
             assert not duplicate.done(), "the duplicate should wait for the first transaction"
@@ -580,15 +603,9 @@ def test_concurrent_duplicate_waits_and_runs_only_if_the_first_delivery_rolls_ba
 
 def test_message_can_be_processed_again_after_its_handler_fails(db):
     with pytest.raises(ZeroDivisionError):
-        consumer.process_once(db, "loyalty", "order-1-paid", lambda: 1 / 0)
+        process_once(db, lambda: 1 / 0)
 
-    assert consumer.process_once(db, "loyalty", "order-1-paid", lambda: None)
-
-
-def test_each_consumer_processes_an_event_once(db):
-    deliveries = ["loyalty", "receipts", "loyalty", "receipts"]
-
-    assert [consumer.process_once(db, name, "order-1-paid", print) for name in deliveries] == [True, True, False, False]
+    assert process_once(db, lambda: None)
 
 
 @pytest.mark.parametrize("how", ["catches an error", "raises Rollback", "runs ROLLBACK"])
@@ -600,9 +617,9 @@ def test_handler_that_quietly_aborts_the_transaction_is_not_reported_as_done(db,
             db.execute("SELECT 1 / 0" if how == "catches an error" else "ROLLBACK")
 
     with pytest.raises(RuntimeError, match="aborted"):
-        consumer.process_once(db, "loyalty", "order-1-paid", handle)
+        process_once(db, handle)
 
-    assert consumer.process_once(db, "loyalty", "order-1-paid", print)
+    assert process_once(db, print)
 
 
 def test_handler_can_recover_from_an_error_in_its_own_savepoint(db):
@@ -610,4 +627,4 @@ def test_handler_can_recover_from_an_error_in_its_own_savepoint(db):
         with suppress(Exception), db.transaction():
             db.execute("SELECT 1 / 0")
 
-    assert [consumer.process_once(db, "loyalty", "order-1-paid", handle) for _ in range(2)] == [True, False]
+    assert [process_once(db, handle) for _ in range(2)] == [True, False]

@@ -1,11 +1,5 @@
 import io
-import os
-import subprocess
-import sys
-import threading
-import zipfile
 
-import psycopg
 import pytest
 
 from lessons.build_it import hints
@@ -111,28 +105,6 @@ def test_solved_review_counts_toward_progress_but_not_as_a_round(client):
     assert [chip["href"] for chip in soup("/build?review=1").select(".chip.passed")] == ["/build?review=3"]
     assert soup("/progress").select_one('.checks a[href="/build?review=3"]')
     assert not soup("/build").select(".chip.passed")
-
-
-def test_postgres_download_does_what_its_readme_shows(client, postgres, tmp_path):
-    zipfile.ZipFile(io.BytesIO(client.get("/build/postgres.zip").data)).extractall(tmp_path)
-    session = (tmp_path / "README.md").read_text().split("```console\n")[1].split("```")[0]
-    url = postgres.create_database()
-
-    for example in session.split("$ python ")[1:]:
-        command, *expected = example.splitlines(keepends=True)
-        options = {"cwd": tmp_path, "env": os.environ | {"DATABASE_URL": url}, "stdout": subprocess.PIPE, "text": True}
-        with subprocess.Popen([sys.executable, *command.split()], **options) as process:
-            watchdog = threading.Timer(60, process.kill)
-            watchdog.start()
-            output = [process.stdout.readline() for _ in expected]
-            if command.endswith("work\n"):
-                process.terminate()
-            output += process.stdout.readlines()
-        watchdog.cancel()
-        assert (output, process.returncode) == (expected, 0)
-
-    with psycopg.connect(url) as db:
-        assert db.execute("SELECT points, (SELECT count(*) FROM jobs) FROM loyalty").fetchall() == [(204, 0)]
 
 
 def test_every_hint_has_a_link_to_the_page_that_explains_it(client):

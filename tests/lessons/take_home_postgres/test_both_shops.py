@@ -1,0 +1,203 @@
+"""The lesson's shop and the PostgreSQL shop accept the same orders, and refuse the same mistakes."""
+
+import json
+import sqlite3
+from contextlib import closing, suppress
+from datetime import date
+from decimal import Decimal
+from types import MappingProxyType
+
+import pytest
+
+from lessons.catalog.excerpts import find_body
+from lessons.reference import shop as lesson_shop
+from lessons.reference.clock import ManualClock
+from lessons.take_home_postgres import database
+from lessons.take_home_postgres import shop as postgres_shop
+
+ORDER = {"order_id": 1001, "customer_id": 7, "email": "ada@example.com", "total_kobo": 2_042_500, "items": ["rice"]}
+
+
+class Provider:
+    """Records each call's order by its key, and then raises or returns `result`."""
+
+    def __init__(self):
+        self.orders = {}
+        self.result = None
+
+    def call(self, order, idempotency_key):
+        self.orders.setdefault(idempotency_key, order)
+        if isinstance(self.result, Exception):
+            raise self.result
+        return self.result
+
+    charge = send_receipt = pick_items = call
+
+
+class Shop:
+    def __init__(self, module, db, *fulfillment_args):
+        self.module = module
+        self.db = db
+        self.card = Provider()
+        self.mailer = Provider()
+        self.warehouse = Provider()
+        self.fulfillment = module.Fulfillment(db, self.mailer, self.warehouse, *fulfillment_args)
+
+    def pay(self, order):
+        self.module.pay(self.db, self.card, order)
+
+    def ship(self):
+        """Do the background work, and return the orders that the warehouse has received."""
+        if self.module is lesson_shop:
+            self.fulfillment.run_once()
+        else:
+            self.fulfillment.relay()
+            for worker in self.fulfillment.workers.values():
+                while worker.run_once():
+                    pass
+        return list(self.warehouse.orders.values())
+
+
+@pytest.fixture(params=["lesson", pytest.param("postgres", marks=pytest.mark.integration)])
+def shop(request):
+    if request.param == "lesson":
+        with closing(sqlite3.connect(":memory:", isolation_level=None)) as db:
+            db.executescript(lesson_shop.SCHEMA)
+            yield Shop(lesson_shop, db, ManualClock(), lambda: 1)
+    else:
+        with database.connect(request.getfixturevalue("postgres").create_database()) as db:
+            db.execute(postgres_shop.SCHEMA)
+            yield Shop(postgres_shop, db)
+
+
+@pytest.mark.parametrize(
+    ("file", "name"),
+    [
+        ("shop.py", "charge"),
+        ("shop.py", "send_receipt"),
+        ("shop.py", "pick_items"),
+        ("idempotent_consumer.py", "credit_points"),
+        ("idempotent_consumer.py", "points_for"),
+        ("orders.py", "event_id"),
+        ("orders.py", "check_order"),
+    ],
+)
+def test_both_downloads_have_the_same_code_for(file, name):
+    assert find_body(f"take_home_postgres/{file}", name).text == find_body(f"reference/{file}", name).text
+
+
+@pytest.mark.parametrize("mapping", [dict, MappingProxyType])
+def test_new_customers_whole_order_reaches_every_subscriber(shop, mapping):
+    order = ORDER | {"status": "gift", "details": {"note": "Ẹ kú ọdún", "kg": 1.5, "wrap": None}}
+
+    shop.pay(mapping(order))
+    shop.pay(json.loads(json.dumps(order, sort_keys=True)))  # The same order, with its fields rearranged.
+    shop.ship()
+
+    assert shop.card.orders == {"order-1001-charge": order}
+    assert shop.mailer.orders == {"order-1001-paid:email": order}
+    assert shop.warehouse.orders == {"order-1001-paid:warehouse": order}
+    assert shop.db.execute("SELECT message_id FROM processed_messages").fetchall() == [("order-1001-paid:loyalty",)]
+    assert shop.db.execute("SELECT * FROM loyalty").fetchall() == [(7, 204)]
+
+
+@pytest.mark.parametrize("first_result", [None, TimeoutError()], ids=["paid", "timed out"])
+@pytest.mark.parametrize(
+    "change", [{"total_kobo": 9_000_000}, {"customer_id": 8}, {"email": "b@example.com"}, {"items": ["TV"]}, {"a": 1}]
+)
+def test_order_that_changed_between_two_clicks_is_refused(shop, first_result, change):
+    shop.card.result = first_result
+    with suppress(TimeoutError):
+        shop.pay(ORDER)
+    shop.card.result = None
+
+    with pytest.raises(shop.module.orders.InvalidOrder, match="needs a new ID"):
+        shop.pay(ORDER | change)
+
+    shop.pay(ORDER)
+    assert shop.ship() == [ORDER]
+
+
+@pytest.mark.parametrize(
+    ("field", "value"),
+    [
+        ("order_id", None),
+        ("order_id", "1001"),
+        ("customer_id", 2**63),
+        ("total_kobo", -1),
+        ("total_kobo", 1.5),
+        ("email", "a\0"),
+        ("email", None),
+        ("deliver_on", date(2027, 1, 4)),
+        ("items", [{"price": Decimal(5)}]),
+        ("items", {17: "a key that JSON would turn into a string"}),
+        ("kg", float("inf")),
+    ],
+)
+def test_order_that_could_not_be_shipped_is_not_charged(shop, field, value):
+    with pytest.raises(shop.module.orders.InvalidOrder, match=field):
+        shop.pay(ORDER | {field: value})
+
+    assert not shop.card.orders
+
+
+def test_open_transaction_is_refused_before_the_charge(shop):
+    shop.db.execute("BEGIN")
+
+    with pytest.raises(ValueError, match="transaction"):
+        shop.pay(ORDER)
+
+    assert not shop.card.orders
+
+
+def test_async_card_ships_nothing(shop, unstarted):
+    shop.card.result = unstarted
+
+    with pytest.raises(TypeError, match="async"):
+        shop.pay(ORDER)
+
+    assert shop.ship() == []
+
+
+@pytest.mark.parametrize("decline", [PermissionError("declined"), False, {"status": "declined"}])
+def test_declined_card_ships_nothing_until_a_new_order_is_paid(shop, decline):
+    shop.card.result = decline
+    with pytest.raises((PermissionError, TypeError)):
+        shop.pay(ORDER)
+
+    shop.card.result = None
+    shop.pay(ORDER | {"order_id": 1002})
+
+    assert [order["order_id"] for order in shop.ship()] == [1002]
+
+
+def test_card_client_cannot_change_the_order(shop):
+    shop.card.charge = lambda order, idempotency_key: order["items"].append(date(2027, 1, 4))
+
+    shop.pay(ORDER | {"items": ["rice"]})
+
+    assert shop.ship() == [ORDER]
+
+
+@pytest.mark.parametrize(("provider", "subscriber"), [("mailer", "email"), ("warehouse", "warehouse")])
+def test_job_for_an_async_provider_is_not_acked(shop, provider, subscriber, unstarted):
+    getattr(shop, provider).result = unstarted
+    shop.pay(ORDER)
+
+    with suppress(TypeError):
+        shop.ship()
+
+    assert shop.fulfillment.queues[subscriber].pending == 1
+
+
+def test_bad_address_is_dead_lettered_at_once_and_only_for_email(shop):
+    shop.pay(ORDER | {"email": "ada.example.com"})
+
+    assert len(shop.ship()) == 1
+    dead = {name: [job.attempts for job in queue.dead] for name, queue in shop.fulfillment.queues.items()}
+    assert dead == {"email": [1], "warehouse": [], "loyalty": []}
+
+
+def test_subscriber_cannot_replace_another(shop):
+    with pytest.raises(ValueError, match="already a subscriber named 'email'"):
+        shop.fulfillment.subscribe("email", print)
