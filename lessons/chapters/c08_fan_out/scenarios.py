@@ -16,7 +16,7 @@ from lessons.reference.idempotent_consumer import credit_points
 from lessons.reference.orders import save_order
 from lessons.reference.outbox import add_to_outbox, relay
 from lessons.reference.shop import pick_items, send_receipt
-from lessons.reference.worker import Worker
+from lessons.reference.worker import Handler, Worker
 from lessons.simulation import facts
 from lessons.simulation.faults import Fault
 from lessons.simulation.recorded_fulfillment import RecordedFulfillment, open_database, worker_name
@@ -53,7 +53,7 @@ def run_publish(settings: PublishSettings, recorder: Recorder) -> None:
 
 def run_shared_queue(db: DB, recorder: Recorder) -> None:
     queue = make_queue(recorder)
-    handlers = {
+    handlers: dict[str, Handler] = {
         "email": partial(send_receipt, Mailer(recorder)),
         "warehouse": partial(pick_items, Warehouse(recorder)),
         "loyalty": partial(credit_points, db),
