@@ -1,3 +1,4 @@
+import re
 from dataclasses import replace
 from urllib.parse import parse_qsl, urlsplit
 
@@ -5,9 +6,10 @@ import pytest
 
 from lessons import quiz
 from lessons.authoring.scenes import find_scene
-from lessons.catalog import contents
+from lessons.catalog import contents, excerpts
 from lessons.quiz.bank import parse_question
 
+PHONE_COLUMNS = 40
 CHOICE = "Evidence: /retries\n\nWhy?\n\n### Options\n\n- [x] Yes\n- [ ] No\n  Because.\n\n### Explanation\n\nSo.\n"
 
 
@@ -56,6 +58,32 @@ def test_the_evidence_for_every_question_opens_beside_the_main_path():
         scene = find_scene(contents.chapter(scenario.chapter_slug).scenes, scenario.play(**vars(settings)))
 
         assert not scene.advanced, question.name
+
+
+def test_questions_use_only_the_glossary_terms_that_the_main_path_uses():
+    sections = [section for chapter in contents.chapters() for section in chapter.sections if not section.advanced]
+    main_path = " ".join(section.text for section in sections).lower()
+    terms = re.findall("^## (.+)", excerpts.read_source("glossary.md").lower(), re.MULTILINE)
+    untaught = [term for term in terms if term not in main_path]
+
+    for question in quiz.questions().values():
+        options = [f"{option.text} {option.feedback}" for option in question.options]
+        text = " ".join([question.prompt, question.program, question.tests, question.explanation, *options]).lower()
+
+        assert [term for term in untaught if term in text] == [], question.name
+
+
+def test_no_option_refers_to_the_others_because_they_are_shuffled():
+    reference = re.compile(r"^(neither|none|both do)\b|\b(the above|of these)\b", re.IGNORECASE)
+    options = [option.text for question in of_kind("choose") for option in question.options]
+
+    assert [text for text in options if reference.search(text)] == []
+
+
+def test_every_program_fits_on_a_phone():
+    lines = [line for question in of_kind("predict") for line in question.program.splitlines()]
+
+    assert [line for line in lines if len(line) > PHONE_COLUMNS] == []
 
 
 def test_every_variant_of_a_program_prints_a_short_answer():
