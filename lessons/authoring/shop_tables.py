@@ -55,6 +55,8 @@ def pay_caption(moment: Moment) -> str | None:
 
 def credit_caption(moment: Moment) -> str | None:
     """Describe a statement of a consumer that records a message's ID and credits its points."""
+    if not isinstance(moment.fact, facts.RowsWritten | facts.Committed):
+        return None  # The log asks about every step, and computing the state at each one is slow.
     actor = capitalize(moment.fact.actor)
     previous = moment.at(moment.number - 1)
     pending = ", pending the commit" if moment.state.uncommitted else ""
