@@ -119,7 +119,7 @@ KEY_STEPS = {
 }
 OUTAGE_CONTROLS = [Control("subscriber"), Control("duration", ["3s", "1m"])]
 
-SHOP_FUNCTIONS = [relay, FanOut.enqueue, send_receipt, pick_items, credit_points]
+SHOP_FUNCTIONS = (relay, FanOut.enqueue, send_receipt, pick_items, credit_points)
 
 SCENARIOS = [
     Scenario(
