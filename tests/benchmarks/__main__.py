@@ -4,31 +4,33 @@ import argparse
 import os
 import platform
 
-from tests.benchmarks import attacks, classes, explorer, hardened_queue, pages, streams, waits
+from tests.benchmarks import attacks, choices, classes, explorer, final_round, hardened_queue, pages, streams, waits
 from tests.benchmarks.extras import playground  # extras
 from tests.benchmarks.harness import TABLE_HEADER
 from tests.benchmarks.servers import raise_open_file_limit
 
 BENCHMARKS = {
     "waits": waits.run,
+    "final-round": final_round.run,
     "queue": hardened_queue.run,
     "playground": playground.run,  # extras
     "explorer": explorer.run,
     "streams": streams.run,
     "class": classes.run,
+    "choices": choices.run,
     "pages": pages.run,
     "attacks": attacks.run,
 }
 
 
 def main() -> None:
-    choices = ", ".join(BENCHMARKS)
+    known = ", ".join(BENCHMARKS)
     parser = argparse.ArgumentParser(prog="python -m tests.benchmarks", description="Run Queue Lab's benchmarks.")
-    parser.add_argument("names", nargs="*", metavar="NAME", help=f"any of: {choices} (default: all)")
+    parser.add_argument("names", nargs="*", metavar="NAME", help=f"any of: {known} (default: all)")
     names = parser.parse_args().names or list(BENCHMARKS)
     for name in names:
         if name not in BENCHMARKS:
-            parser.error(f"unknown benchmark {name!r}; choose from: {choices}")
+            parser.error(f"unknown benchmark {name!r}; choose from: {known}")
 
     raise_open_file_limit()
     print(f"Python {platform.python_version()} on {platform.system()} {platform.machine()}, {os.cpu_count()} cores")

@@ -1,0 +1,51 @@
+"""The wait for a pass of Build it's final round in Chromium. The baseline is the same check outside the browser."""
+
+from collections.abc import Iterator
+from functools import partial
+from tempfile import TemporaryDirectory
+
+from playwright.sync_api import Browser, sync_playwright
+
+from lessons.build_it.rounds import ROUNDS
+from lessons.catalog.excerpts import read_source
+from tests.benchmarks.explorer import TYPED_DESIGN, measure_pass_ms
+from tests.benchmarks.harness import Comparison, compare
+from tests.benchmarks.servers import start_app
+from tests.benchmarks.waits import time_click, visit
+from tests.browser.browser_helpers import find_chromium, write_code
+
+TIMEOUT_MS = 600_000
+CACHED_FUNCTION = """
+@functools.cache
+def load_settings():
+    return {}
+"""
+DESIGNS = {
+    "Our solution": read_source(f"build_it/versions/{ROUNDS[-1].solution}.py"),
+    "A design with a dataclass, an enum and a decorator": TYPED_DESIGN,
+    "The same design with a cached function": TYPED_DESIGN + CACHED_FUNCTION,
+}
+
+
+def run(rounds: int = 3) -> Iterator[Comparison]:
+    with TemporaryDirectory() as folder, start_app(folder) as server, sync_playwright() as playwright:
+        browser = playwright.chromium.launch(executable_path=find_chromium(), args=["--disable-gpu"])
+        for label, source in DESIGNS.items():
+            subject = partial(measure_in_browser_s, browser, server.port, source)
+            baseline = partial(measure_in_python_s, source)
+            yield compare(label, "s", subject=subject, baseline=baseline, rounds=rounds)
+
+
+def measure_in_browser_s(browser: Browser, port: int, source: str) -> float:
+    """Return the time from the click to the verdict, once Python has started. The design has to pass."""
+    with visit(browser, port, f"/build?round={ROUNDS[-1].number}") as page:
+        page.set_default_timeout(TIMEOUT_MS)
+        page.wait_for_selector("[data-python=ready]")
+        write_code(page, source)
+        seconds = time_click(page, "[data-run]", "#result[data-status]:not([hidden])")
+        assert page.get_attribute("#result", "data-status") == "passed"
+        return seconds
+
+
+def measure_in_python_s(source: str) -> float:
+    return measure_pass_ms(source) / 1_000
