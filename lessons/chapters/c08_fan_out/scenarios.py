@@ -112,6 +112,7 @@ KEY_STEPS = {
     "key-recognized": first(facts.Noted, topic="known key"),
     "first-failure": first(facts.CallFailed),
     "first-retry": first(facts.RetryScheduled),
+    "second-retry": nth(2, facts.RetryScheduled),
     "dead-letter": first(facts.DeadLettered),
     "parcel": first(facts.SideEffect, kind="parcel"),
     "points-credited": first(facts.RowsWritten, table="loyalty"),

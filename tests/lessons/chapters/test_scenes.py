@@ -27,9 +27,15 @@ def play(scene, **changes):
 def test_a_chapter_opens_with_its_first_scenario_and_has_a_scene_for_every_other(chapter):
     assert chapter.sections[0] is chapter.scenes[0]
     assert chapter.scenes[0].scenario is chapter.scenarios[0]
-    assert chapter.scenes[0].step == "1"
+    assert chapter.scenes[0].first_step == "1"
     assert {scene.scenario for scene in chapter.scenes} == set(chapter.scenarios)
     assert len({section.id for section in chapter.sections}) == len(chapter.sections)
+
+
+@each([scene for chapter in CHAPTERS if chapter.number for scene in chapter.scenes if not scene.advanced])
+def test_a_scene_rests_on_an_empty_diagram_only_if_it_asks_the_reader_to_act(scene):
+    asks_to_play = "Press Play" in scene.text.replace("*", "")
+    assert scene.step != "1" or scene.goals or asks_to_play
 
 
 def test_goal_ids_are_unique():
@@ -60,8 +66,7 @@ def test_a_scene_with_a_question_opens_before_the_answer_and_ends_with_it(scene)
     question = scene.prediction
     run = play(scene)
     assert (scene.scenario, scene.params) == (question.scenario, question.params)
-    is_first = scene is contents.chapter_of(scene.scenario).scenes[0]
-    assert run.step_number(scene.step) == (1 if is_first else question.asked_at)
+    assert run.step_number(scene.step) == question.asked_at
     assert run.outcome(question.asked_at).status == "pending"
     assert scene.text.strip().endswith("{{ end }}")
 
