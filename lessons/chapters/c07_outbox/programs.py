@@ -44,15 +44,6 @@ def checkout_with_outbox(db, order):
         add_to_outbox(db, "order-paid", order)
 
 
-# The lines that the learner arranges in "Fix it". They never run in this order.
-def place_order(db, queue, order):
-    save_order(db, order)
-    publish(queue, "order-paid", order)
-    add_to_outbox(db, "order-paid", order)
-    with transaction(db):
-        pass
-
-
 def publish(queue, type, order):
     queue.enqueue(type, order, event_id(type, order))
 
