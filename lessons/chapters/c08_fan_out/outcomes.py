@@ -1,5 +1,6 @@
 """Outcomes of the scenarios in the chapter on fan-out."""
 
+from dataclasses import replace
 from typing import cast
 
 from lessons.authoring import subscribers
@@ -39,14 +40,19 @@ def expect_independence(moment: Moment) -> Outcome:
     """Expect each part to happen once, and the healthy subscribers not to wait for the one in trouble."""
     outcome = expect_each_once(moment)
     failures = moment.facts(facts.CallFailed)
-    if outcome.status != "good" or not failures:
+    if not moment.finished or not failures:
         return outcome
     down = failures[0].service
     healthy = {
-        subscriber.effect: subscribers.effects(moment, name)[0]
+        subscriber.effect: steps[0]
         for name, subscriber in SUBSCRIBERS.items()
-        if subscriber.target != down
+        if subscriber.target != down and (steps := subscribers.effects(moment, name))
     }
+    if outcome.status == "bad":
+        on_time = [effect for effect, step in healthy.items() if step.at_ms == 0]
+        if len(on_time) == len(SUBSCRIBERS) - 1:
+            return replace(outcome, summary=f"{outcome.summary} Her {join_names(on_time)} didn't have to wait.")
+        return outcome
     evidence = (moment.steps(facts.CallFailed)[0], *healthy.values())
     if delayed := [effect for effect, step in healthy.items() if step.at_ms]:
         waited = format_duration(max(step.at_ms for step in healthy.values()))

@@ -10,9 +10,12 @@ import pytest
 from lessons.authoring.params import NO_CRASH
 from lessons.catalog import contents
 from lessons.simulation import facts
+from tests.lessons.chapters.helpers import control_choices
+from webapp.stage.svg import render_picture
 
 CHAPTERS = contents.chapters_with_stage()
 SCENES = [scene for chapter in CHAPTERS for scene in chapter.scenes]
+MAIN_PATH = [scene for chapter in CHAPTERS if chapter.number for scene in chapter.scenes if not scene.advanced]
 
 
 def each(scenes):
@@ -32,10 +35,23 @@ def test_a_chapter_opens_with_its_first_scenario_and_has_a_scene_for_every_other
     assert len({section.id for section in chapter.sections}) == len(chapter.sections)
 
 
-@each([scene for chapter in CHAPTERS if chapter.number for scene in chapter.scenes if not scene.advanced])
+@each(MAIN_PATH)
 def test_a_scene_rests_on_an_empty_diagram_only_if_it_asks_the_reader_to_act(scene):
     asks_to_play = "Press Play" in scene.text.replace("*", "")
     assert scene.step != "1" or scene.goals or asks_to_play
+
+
+@each([scene for scene in MAIN_PATH if scene.scenario.controls])
+def test_the_first_click_on_any_control_changes_the_last_frame(scene):
+    """Someone who doesn't watch the run play only has its last frame to go by."""
+
+    def last_frame(run):
+        return run.caption("last"), render_picture(run.scenario.diagram(run.end), "tall")
+
+    before = last_frame(play(scene))
+    for setting, values in control_choices(scene.scenario).items():
+        for value in set(values) - {getattr(scene.params, setting)}:
+            assert last_frame(play(scene, **{setting: value})) != before, (setting, value)
 
 
 def test_goal_ids_are_unique():
