@@ -201,7 +201,6 @@ SCENARIOS = [
             "order-saved": first(facts.RowsWritten),
             "first-receipt": first(facts.SideEffect),
         },
-        controls=[Control("not_found")],
     ),
     Scenario(
         name="relay-crash",
