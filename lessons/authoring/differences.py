@@ -33,7 +33,9 @@ def _find_changes(run: Run, previous: Run) -> list[int]:
         return []
     old_steps = {(previous.at(number).now_ms, previous.caption(number)) for number in previous.stops}
     old_captions = {caption for _, caption in old_steps}
-    important = {*run.key_steps.values(), *(step.number for step in run.outcome().evidence)}
+    evidence = {step.number for step in run.outcome().evidence}
+    decided_at = max(evidence, default=run.last)
+    important = evidence | {number for number in run.key_steps.values() if number < decided_at}
 
     played = [number for number in run.stops[1:-1] if not run.is_bookkeeping(number)]
     changed = [number for number in played if (run.at(number).now_ms, run.caption(number)) not in old_steps]
