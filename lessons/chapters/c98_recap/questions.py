@@ -1,15 +1,34 @@
-"""The predictions in the recap. Each is about one cell of the crash table."""
+"""The predictions in the recap."""
 
 from lessons.authoring.predictions import Answer, Question
 from lessons.authoring.scenario import Run
 from lessons.chapters.c98_recap import outcomes
+from lessons.simulation import facts
 
 
 def result(run: Run) -> str:
     return outcomes.result(run.end)
 
 
+def count_charges(run: Run) -> int:
+    return len(run.end.steps(facts.SideEffect, kind="charge"))
+
+
 QUESTIONS = [
+    Question(
+        name="crash-after-the-charge",
+        prompt="Checkout crashes just after the charge, so Ada clicks Pay again. How many charges are on her card?",
+        scenario="any-process",
+        settings={"crash": "before-begin"},
+        ask_at="crash",
+        reveal_at="key-recognized",
+        answer=count_charges,
+        choices=[
+            Answer(0, "None", "A crash can't undo a charge that the provider has already made."),
+            Answer(1, "One", "The second click sends the same idempotency key, so the provider ignores it."),
+            Answer(2, "Two", "Checkout does call the provider again, but with the same idempotency key."),
+        ],
+    ),
     Question(
         name="without-an-outbox",
         prompt=(

@@ -17,7 +17,7 @@ from lessons.reference.outbox import relay
 from lessons.reference.shop import pay, pick_items, send_receipt
 from lessons.simulation import facts
 from lessons.simulation.faults import Fault
-from lessons.simulation.recorded_fulfillment import RecordedFulfillment, open_database
+from lessons.simulation.recorded_fulfillment import RecordedFulfillment, open_database, worker_name
 from lessons.simulation.recorder import Recorder
 from lessons.simulation.services import Browser, PaymentProvider, Service
 
@@ -77,7 +77,7 @@ SHOP = Scenario(
         "first-claim": first(facts.Claimed),
         "receipt": first(facts.SideEffect, kind="receipt"),
         "parcel": first(facts.SideEffect, kind="parcel"),
-        "points": first(facts.RowsWritten, table="loyalty"),
+        "points": first(facts.Committed, actor=worker_name("loyalty")),
         "crash": first(facts.Crashed),
         "lease-expires": first(facts.LeaseExpired),
         "key-recognized": first(facts.Noted, topic="known key"),
@@ -104,8 +104,13 @@ CRASH = Scenario(
 
 SCENARIOS = [
     SHOP,
-    replace(SHOP, name="any-process", title="Crash any process", controls=[Control("process")]),
-    replace(SHOP, name="outage", title="An outage", controls=[Control("outage"), Control("duration", ["3s", "1m"])]),
+    replace(SHOP, name="any-process", title="Crash any process", controls=[Control("process", picks_listing=True)]),
+    replace(
+        SHOP,
+        name="outage",
+        title="An outage",
+        controls=[Control("outage", list(SERVICES)), Control("duration", ["3s", "1m"])],
+    ),
     CRASH,
 ]
 

@@ -8,7 +8,8 @@ from lessons.chapters.c98_recap.scenarios import crash_table
 from lessons.chapters.c98_recap.settings import PROCESSES, SERVICES
 from lessons.simulation import facts
 from lessons.simulation.services import Service
-from webapp.stage.svg import render_diagram
+from tests.lessons.chapters.helpers import find_cramped_boxes
+from webapp.stage.svg import describe_box, describe_connections, render_diagram
 
 
 def test_only_both_patterns_together_survive_every_crash():
@@ -83,12 +84,12 @@ def test_the_whole_shop_survives_every_crash_and_a_short_outage(outage):
 @pytest.mark.parametrize(
     ("settings", "effects", "status", "label"),
     [
-        ({"double_click": True}, (1, 1, 1, 204), "good", "4 of 4 done"),
+        ({"double_click": True}, (1, 1, 1, 204), "good", "Saved by is_paid"),
         ({"address": "bad"}, (1, 0, 1, 204), "bad", "1 dead letter"),
-        ({"outage": "card"}, (1, 1, 1, 204), "good", "4 of 4 done"),
-        ({"outage": "card", "duration_ms": 60_000}, (1, 1, 1, 204), "good", "4 of 4 done"),
-        ({"outage": "queue", "duration_ms": 60_000}, (1, 1, 1, 204), "good", "4 of 4 done"),
-        ({"outage": "email"}, (1, 1, 1, 204), "good", "4 of 4 done"),
+        ({"outage": "card"}, (1, 1, 1, 204), "good", "Saved by a new click"),
+        ({"outage": "card", "duration_ms": 60_000}, (1, 1, 1, 204), "good", "Saved by a new click"),
+        ({"outage": "queue", "duration_ms": 60_000}, (1, 1, 1, 204), "good", "Saved by the outbox"),
+        ({"outage": "email"}, (1, 1, 1, 204), "good", "Saved by a retry"),
         ({"outage": "email", "duration_ms": 60_000}, (1, 0, 1, 204), "bad", "1 dead letter"),
         ({"outage": "warehouse", "duration_ms": 60_000, "address": "bad"}, (1, 0, 0, 204), "bad", "2 dead letters"),
     ],
@@ -102,3 +103,68 @@ def test_the_outcome_notices_a_duplicate(monkeypatch):
     monkeypatch.setattr(Service, "is_repeat", lambda self, key: False)
     run = contents.scenario("recap").play(process="email", crash="before-ack")
     assert (run.outcome().status, run.outcome().label) == ("bad", "Duplicate")
+
+
+@pytest.mark.parametrize(
+    ("process", "crash", "label"),
+    [
+        ("checkout", "none", "4 of 4 done"),
+        ("checkout", "before-charge", "Saved by a new click"),
+        ("checkout", "before-update-orders", "Saved by a key"),  # Its transaction has nothing to roll back.
+        ("checkout", "before-insert-outbox", "Saved by a rollback"),
+        ("checkout", "after-commit", "Saved by is_paid"),
+        ("relay", "before-enqueue-3", "Saved by the outbox"),
+        ("relay", "before-update-outbox", "Saved by a key"),  # Every queue already had its copy.
+        ("email", "before-claim", "No harm done"),
+        ("email", "before-send-receipt", "Saved by the lease"),
+        ("loyalty", "before-ack", "Saved by the ID"),
+    ],
+)
+def test_the_outcome_names_the_fix_that_a_crash_needed(process, crash, label):
+    run = contents.scenario("recap").play(process=process, crash=crash)
+    assert run.outcome().label == label
+    assert find_cramped_boxes(run) == []
+
+
+def test_the_outcome_credits_a_key_in_just_the_runs_that_go_wrong_without_keys(monkeypatch):
+    credited = {run.params for run in play_every_crash() if "key" in run.outcome().summary.lower()}
+    monkeypatch.setattr(Service, "is_repeat", lambda self, key: False)
+    broken = {run.params for run in play_every_crash() if count_effects(run) != (1, 1, 1, 204)}
+
+    assert broken
+    assert credited == broken
+
+
+def test_every_outage_has_its_own_ending():
+    shop = contents.scenario("recap/outage")
+    endings = [shop.play(outage=name, duration_ms=ms).caption("last") for name in SERVICES for ms in (3_000, 60_000)]
+    assert len(set(endings)) == len(endings)
+
+
+@pytest.mark.parametrize(
+    ("settings", "step", "box"),
+    [
+        ({"crash": "before-begin"}, "key-recognized", "Idempotency key (repeated): order-1001-charge"),
+        (
+            {"process": "loyalty", "crash": "before-ack", "address": "bad"},
+            "duplicate-skipped",
+            "Job ID (already recorded): order-1001-paid:loyalty",
+        ),
+        ({"address": "bad"}, "dead-letter", "Dead-letter queue: receipt permanent error"),
+    ],
+)
+def test_a_fix_appears_in_the_diagram_at_the_step_where_it_acts(settings, step, box):
+    run = contents.scenario("recap").play(**settings)
+    before = run.scenario.diagram(run.at(run.step_number(step) - 1))
+    after = run.scenario.diagram(run.at(step))
+
+    assert box not in map(describe_box, before.boxes)
+    assert box in map(describe_box, after.boxes)
+
+
+def test_the_tables_share_a_database_and_each_arrow_starts_at_the_caller():
+    run = contents.scenario("recap").play()
+    diagram = run.scenario.diagram(run.end)
+
+    assert "Database: Orders, Outbox" in describe_connections(diagram)
+    assert {wire.source for wire in diagram.wires} == {"Ada", *PROCESSES.values()}

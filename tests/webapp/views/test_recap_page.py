@@ -5,7 +5,7 @@ from tests.markup import parse_html
 
 def test_every_process_offers_its_own_crash_points(soup):
     points = {}
-    for link in soup("/recap/any-process").select("#stage [aria-labelledby=control-process] a"):
+    for link in soup("/recap").select("[data-testid=crash-listing] [aria-label=Process] a"):
         points[link.text] = [gap["data-testid"] for gap in soup(link["href"]).select(".scene.current a.gap")]
 
     assert list(points) == ["Checkout", "Relay", "Email", "Warehouse", "Loyalty"]
@@ -42,18 +42,28 @@ def test_the_settings_form_offers_only_crashes_that_it_can_run(client, soup):
         assert client.get(form["action"], query_string={**hidden, "crash": option["value"]}).status_code == 200
 
 
+def test_the_main_path_ends_with_the_rules_the_download_and_the_quiz(soup):
+    page = soup("/recap")
+
+    assert [heading["id"] for heading in page.select(".main-path .prose h2")][-2:] == ["eight-rules", "run-it-yourself"]
+    assert page.select_one(".main-path a[rel=next]")["href"] == "/quiz"
+    assert page.select_one(".going-further #five-answers")
+
+
 def test_every_rule_links_to_a_step(soup):
     rules = soup("/recap").select("[data-scene=eight-rules] .prose ol > li")
 
     assert [bool(rule.select("a[data-stage][href*='step=']")) for rule in rules] == [True] * 8
 
 
-def test_a_cell_of_the_crash_table_shows_its_run_and_is_marked(client, soup):
+def test_a_cell_of_the_crash_table_plays_its_run_and_is_marked(client, soup):
     cell = next(link for link in soup("/recap").select("[data-testid=crash-table] a") if link.text == "twice")
 
     for headers in ({}, {"HX-Request": "true"}):
         page = parse_html(client.get(cell["href"], headers=headers).text)
-        assert page.select_one("#stage [data-testid=outcome] span").text.startswith("408 points")
+        assert page.select_one("#caption").text.startswith("The relay crashes")
+        stream_url = page.select_one("[id^=stream-]")["hx-sse:connect"]
+        assert "408 points" in client.get(f"{stream_url}&pace=0").text
         assert [link.text for link in page.select("[data-testid=crash-table] [aria-current]")] == ["twice"]
         assert page.select_one("[data-testid=selected-design]").text.startswith("Outbox.")
 
