@@ -6,6 +6,7 @@ import os
 import signal
 import sys
 import time
+from collections.abc import Callable
 from threading import Event, Thread
 
 import psycopg
@@ -34,7 +35,11 @@ class FakeProvider:
 
 
 def make_fulfillment(db: DB) -> Fulfillment:
-    """Connect the subscribers to their providers. Every thread calls this."""
+    """Give the subscribers their providers.
+
+    Every worker calls this, so a provider must connect when it is used, and not here.
+    Otherwise its outage would keep the other workers from starting.
+    """
     mailer = FakeProvider("the mail provider")
     warehouse = FakeProvider("the warehouse")
     fulfillment = Fulfillment(db, mailer, warehouse)
@@ -56,7 +61,7 @@ def click_pay(db: DB, order_id: int, email: str) -> None:
 def create_tables(db: DB) -> None:
     with transaction(db):
         db.execute(SCHEMA)
-    print("The tables are ready")
+    print("Created the tables")
 
 
 def list_dead_letters(db: DB) -> None:
@@ -82,50 +87,55 @@ def work(url: str, subscriber: str | None) -> None:
     Each has its own thread and connection, so a provider that hangs delays only its
     own subscriber.
     """
-    check_database(url)
-    with connect(url) as db:
-        names = list(make_fulfillment(db).workers)
+    names = list_subscribers(url)
     if subscriber is not None and subscriber not in names:
         sys.exit(f"Unknown subscriber {subscriber!r}. Choose from: {', '.join(names)}.")
 
     stop = stop_on_signal()
     if subscriber is not None:
-        keep_running(url, subscriber, stop)
+        run_worker(url, subscriber, stop)
         return
-    threads = [Thread(target=keep_running, args=(url, name, stop)) for name in names]
+    threads = [Thread(target=run_worker, args=(url, name, stop)) for name in names]
     for thread in threads:
         thread.start()
-    keep_running(url, None, stop)
+    run_relay(url, names, stop)
     for thread in threads:
         thread.join()
 
 
-def check_database(url: str) -> None:
-    """Raise psycopg.Error for a wrong URL or missing tables, which no restart fixes."""
+def list_subscribers(url: str) -> list[str]:
+    """Return the subscribers' names. Raises psycopg.Error if the shop isn't set up."""
     with connect(url) as db:
         db.execute("SELECT FROM outbox, jobs LIMIT 0")
+        return list(make_fulfillment(db).workers)
 
 
-def keep_running(url: str, subscriber: str | None, stop: Event) -> None:
-    """Run a subscriber's worker, or the relay for None. Restart it after an error."""
-    name = f"the {subscriber} worker" if subscriber else "the relay"
+def run_relay(url: str, subscribers: list[str], stop: Event) -> None:
+    logger.info("Relaying events to %s", ", ".join(subscribers))
+    keep_running(url, "the relay", Fulfillment.relay, stop)
+
+
+def run_worker(url: str, subscriber: str, stop: Event) -> None:
+    def run_one_job(fulfillment: Fulfillment) -> bool:
+        return fulfillment.workers[subscriber].run_once()
+
+    keep_running(url, f"the {subscriber} worker", run_one_job, stop)
+
+
+def keep_running(
+    url: str, name: str, step: Callable[[Fulfillment], int], stop: Event
+) -> None:
+    """Repeat `step`, which returns how much work it did. Reconnect after an error."""
     while not stop.is_set():
         try:
             with connect(url) as db:
-                poll(make_fulfillment(db), subscriber, stop)
-        except BaseException:  # even sys.exit() would end only this thread, silently
+                fulfillment = make_fulfillment(db)
+                while not stop.is_set():
+                    if not step(fulfillment):
+                        time.sleep(IDLE_SLEEP_S)
+        except BaseException:  # sys.exit() would otherwise end this thread silently
             logger.exception("%s failed, and restarts in %d s", name, RESTART_DELAY_S)
             time.sleep(RESTART_DELAY_S)
-
-
-def poll(fulfillment: Fulfillment, subscriber: str | None, stop: Event) -> None:
-    while not stop.is_set():
-        if subscriber is None:
-            had_work = fulfillment.relay() > 0
-        else:
-            had_work = fulfillment.workers[subscriber].run_once()
-        if not had_work:
-            time.sleep(IDLE_SLEEP_S)
 
 
 def stop_on_signal() -> Event:
@@ -144,14 +154,14 @@ def stop_on_signal() -> Event:
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m shop.example")
     commands = parser.add_subparsers(dest="command", required=True)
-    commands.add_parser("setup", help="create the tables that are missing")
+    commands.add_parser("setup", help="create the tables")
 
     command = commands.add_parser("pay", help="click Pay")
     command.add_argument("order_id", type=int)
     command.add_argument("--email", default="ada@example.com")
 
     command = commands.add_parser("work", help="run the relay and every worker")
-    command.add_argument("subscriber", nargs="?", help="run only this one's worker")
+    command.add_argument("subscriber", nargs="?", help="run only its worker")
 
     commands.add_parser("relay", help="run only the relay")
     commands.add_parser("dead-letters", help="list the dead letters")
@@ -184,14 +194,15 @@ def main() -> None:
         if args.command == "work":
             work(url, args.subscriber)
         elif args.command == "relay":
-            check_database(url)
-            keep_running(url, None, stop_on_signal())
+            run_relay(url, list_subscribers(url), stop_on_signal())
         else:
             run_command(url, args)
     except InvalidOrder as error:
         sys.exit(f"Invalid order: {error}")
     except psycopg.errors.UndefinedTable as error:
         sys.exit(f"Run the setup command first: {error.diag.message_primary}")
+    except psycopg.errors.DuplicateTable as error:
+        sys.exit(f"Run setup only once, on an empty database: {error}")
     except psycopg.Error as error:
         sys.exit(f"Error from the database at DATABASE_URL: {error}")
 

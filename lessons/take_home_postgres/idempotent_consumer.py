@@ -5,11 +5,11 @@ from .job_queue import JobRow
 from .orders import Order
 
 SCHEMA = """
-CREATE TABLE IF NOT EXISTS loyalty (
+CREATE TABLE loyalty (
     customer_id bigint PRIMARY KEY,
     points      bigint NOT NULL
 );
-CREATE TABLE IF NOT EXISTS processed_messages (
+CREATE TABLE processed_messages (
     message_id   text PRIMARY KEY,
     processed_at timestamptz NOT NULL DEFAULT now()
 );

@@ -22,7 +22,7 @@ from psycopg.rows import class_row, tuple_row
 from psycopg.types.json import Jsonb
 
 SCHEMA = """
-CREATE TABLE IF NOT EXISTS jobs (
+CREATE TABLE jobs (
     queue      text NOT NULL DEFAULT 'default',
     id         text NOT NULL,
     type       text NOT NULL,
@@ -34,7 +34,7 @@ CREATE TABLE IF NOT EXISTS jobs (
     dead       boolean NOT NULL DEFAULT false,
     PRIMARY KEY (queue, id)
 );
-CREATE INDEX IF NOT EXISTS jobs_ready ON jobs (queue, run_at) WHERE NOT dead;
+CREATE INDEX jobs_ready ON jobs (queue, run_at) WHERE NOT dead;
 """
 # The columns are listed because, with SELECT *, adding a column to the table would
 # break every running worker.

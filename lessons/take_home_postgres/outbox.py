@@ -10,7 +10,7 @@ from psycopg.rows import class_row, tuple_row
 from psycopg.types.json import Jsonb
 
 SCHEMA = """
-CREATE TABLE IF NOT EXISTS outbox (
+CREATE TABLE outbox (
     id         bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
     event_id   text NOT NULL UNIQUE,
     type       text NOT NULL,
@@ -21,8 +21,7 @@ CREATE TABLE IF NOT EXISTS outbox (
     parked     boolean NOT NULL DEFAULT false,  -- out of attempts: alert on these
     sent_at    timestamptz                      -- delete sent rows after a few days
 );
-CREATE INDEX IF NOT EXISTS outbox_unsent ON outbox (id)
-WHERE sent_at IS NULL AND NOT parked;
+CREATE INDEX outbox_unsent ON outbox (id) WHERE sent_at IS NULL AND NOT parked;
 """
 
 Publish = Callable[[str, dict[str, Any], str], object]
@@ -79,7 +78,8 @@ def relay_batch(
     kills the relay, or whose publish outlasts `idle_in_transaction_session_timeout`, is
     never parked, and blocks the rows behind it. Give `publish` a timeout shorter than
     the idle timeout, and alert when the oldest unsent row is long past its `try_at`. To
-    park it by hand, run `UPDATE outbox SET parked = true WHERE id = ...`.
+    park it by hand, run `UPDATE outbox SET parked = true WHERE id = ...`. Once you
+    have fixed the cause, `requeue` gives a parked event back to the relay.
     """
     _require_autocommit(db)
     sent = 0

@@ -3,17 +3,23 @@
 import logging
 from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Mapping
 
-import psycopg
 from psycopg import errors
 
-from .database import BAD_DATA, require_idle
+from .database import require_idle
 from .job_queue import JobQueue, JobRow
 from .outbox import error_text
 
 Handler = Callable[[JobRow], object]
 """Does a job's work. It returns on success and raises on failure."""
 
-# Errors from a database that is busy, rather than broken.
+BROKEN_DATABASE = (
+    errors.InsufficientPrivilege,
+    errors.OperationalError,
+    errors.ReadOnlySqlTransaction,
+    errors.UndefinedColumn,
+    errors.UndefinedTable,
+)
+# These are operational errors too, but the database is only busy.
 CONTENTION = (
     errors.DeadlockDetected,
     errors.LockNotAvailable,
@@ -92,6 +98,6 @@ class Worker:
 
 
 def _would_fail_every_job(error: Exception) -> bool:
-    if isinstance(error, BAD_DATA + CONTENTION):
+    if isinstance(error, CONTENTION):
         return False
-    return isinstance(error, psycopg.Error | AsyncHandler)
+    return isinstance(error, (*BROKEN_DATABASE, AsyncHandler))

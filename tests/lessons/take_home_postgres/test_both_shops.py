@@ -80,18 +80,19 @@ def shop(request):
         ("idempotent_consumer.py", "points_for"),
         ("orders.py", "event_id"),
         ("orders.py", "check_order"),
+        ("orders.py", "_require_unchanged"),
     ],
 )
-def test_both_downloads_have_the_same_code_for(file, name):
+def test_both_downloads_have_the_same_code(file, name):
     assert find_body(f"take_home_postgres/{file}", name).text == find_body(f"reference/{file}", name).text
 
 
 @pytest.mark.parametrize("mapping", [dict, MappingProxyType])
 def test_new_customers_whole_order_reaches_every_subscriber(shop, mapping):
-    order = ORDER | {"status": "gift", "details": {"note": "Ẹ kú ọdún", "kg": 1.5, "wrap": None}}
+    order = ORDER | {"status": "gift", "details": {"note": "Ẹ kú ọdún", "kg": 2.0, "wrap": None}}
 
     shop.pay(mapping(order))
-    shop.pay(json.loads(json.dumps(order, sort_keys=True)))  # The same order, with its fields rearranged.
+    shop.pay(json.loads(json.dumps(order, sort_keys=True).replace("2.0", "2")))  # It is only spelled differently.
     shop.ship()
 
     assert shop.card.orders == {"order-1001-charge": order}
@@ -101,17 +102,18 @@ def test_new_customers_whole_order_reaches_every_subscriber(shop, mapping):
     assert shop.db.execute("SELECT * FROM loyalty").fetchall() == [(7, 204)]
 
 
-@pytest.mark.parametrize("first_result", [None, TimeoutError()], ids=["paid", "timed out"])
+@pytest.mark.parametrize(("first_result", "state"), [(None, "already paid"), (TimeoutError(), "may have been charged")])
 @pytest.mark.parametrize(
     "change", [{"total_kobo": 9_000_000}, {"customer_id": 8}, {"email": "b@example.com"}, {"items": ["TV"]}, {"a": 1}]
 )
-def test_order_that_changed_between_two_clicks_is_refused(shop, first_result, change):
+def test_order_that_changed_between_two_clicks_is_refused(shop, first_result, state, change):
+    [field] = change
     shop.card.result = first_result
     with suppress(TimeoutError):
         shop.pay(ORDER)
     shop.card.result = None
 
-    with pytest.raises(shop.module.orders.InvalidOrder, match="needs a new ID"):
+    with pytest.raises(shop.module.orders.InvalidOrder, match=f"{state}, so its {field} can't change"):
         shop.pay(ORDER | change)
 
     shop.pay(ORDER)

@@ -146,7 +146,7 @@ def test_different_order_with_the_same_id_is_not_charged_or_confirmed(db, connec
     other_card = Provider()
 
     def place_the_other_order():
-        with pytest.raises(InvalidOrder, match="another order"):
+        with pytest.raises(InvalidOrder, match="total_kobo can't change"):
             shop.pay(connect(), other_card, ORDER | {"total_kobo": 100})
 
     shop.pay(db, Provider(before=[place_the_other_order] if at_the_same_time else []), ORDER)
@@ -324,6 +324,16 @@ def test_worker_with_a_broken_database_raises_and_leaves_the_job_for_a_retry(db,
         run_worker(data, "loyalty")
 
     assert column(db, "SELECT attempts FROM jobs WHERE NOT dead") == [1]
+
+
+def test_worker_carries_on_after_an_order_that_lacks_a_field_of_its_query(db):
+    fulfillment = shop.Fulfillment(db, Provider(), Provider())
+    fulfillment.subscribe("coupons", lambda job: db.execute("SELECT %(coupon)s", job.payload))
+    fulfillment.queues["coupons"].enqueue("order-paid", ORDER)
+
+    assert fulfillment.workers["coupons"].run_once()
+
+    assert "coupon" in column(db, "SELECT last_error FROM jobs WHERE NOT dead")[0]
 
 
 def test_worker_carries_on_after_a_lock_timeout(db, connect):
