@@ -44,7 +44,7 @@ def measure(urls: list[str]) -> Measurements:
 
 
 async def choose_together(server: Server, urls: list[str]) -> Measurements:
-    await Browser(server.port).request(PAGE)  # The class already has the page open.
+    await Browser(server.port).request(f"{PAGE}?step=1")  # The class already has the page open.
     random = Random(1)
     before_ms = read_cpu_ms([server.process])
     waits_ms = await asyncio.gather(*(choose(server.port, url, random.uniform(0, WINDOW_S)) for url in urls))

@@ -57,7 +57,7 @@ def test_drawing_a_scene_simulates_nothing(scene, simulated):
     ],
 )
 def test_a_request_simulates_only_the_run_that_it_shows(client, simulated, query, crashes):
-    client.get("/recap/any-process")  # The page's other scenes are simulated once, for all visitors.
+    client.get("/recap/any-process?step=1")  # The page's other scenes are simulated once, for all visitors.
     simulated.clear()
 
     response = client.get(f"/recap/any-process?outage=email&duration=11003ms&{query}")
