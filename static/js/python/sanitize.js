@@ -26,7 +26,7 @@ const CLASSES = words(`
   tabs panel panel-log panel-output panel-tables panel-timeline panel-why
   log time current causes why-summary output rows timeline running-line values always-dark c f k m s
   plain active waiting delayed leased held pending good bad
-  diagram wide tall min-size zone zone-title box frame title badge value item fresh label heading note track bar
+  diagram wide tall min-size zone zone-title box frame title badge value item fresh label note track bar
   wire reply message figure solid dashed start middle end bold code
 `);
 const STAGE_FIELDS = words("step move play pace tab");

@@ -89,24 +89,18 @@ def find_faults(box: Box, width: int, height: int) -> Iterator[str]:
     svg = ElementTree.fromstring(f"<div>{xml}</div>")
     floor = _find_floor(svg, height)
 
-    empty_table = None  # This is a table's name from its heading until its first row.
+    cards_shown = 0
     for part in svg.find("svg/g/g"):
         if part.tag == "text" and part.text.startswith("+ "):
-            if empty_table:
-                yield f"the table {empty_table} shows none of its rows"
             if float(part.get("y")) > floor:
                 yield "the count of hidden cards overflows"
         elif part.get("class", "").startswith("item"):
-            empty_table = part.findtext("text[@class='heading']")
+            cards_shown += 1
             top = float(part.get("transform").removesuffix(")").split()[1])
-            if not empty_table and top + float(part.find("rect").get("height")) > floor:
+            if top + float(part.find("rect").get("height")) > floor:
                 yield "a card overflows"
-
-    headings = [text.text for text in svg.findall(".//text[@class='heading']")]
-    for cards in box.columns or [box.cards]:
-        for card in cards:
-            if card.heading and card.label not in headings:
-                yield f"the table {card.label} is hidden"
+    if box.cards and not cards_shown:
+        yield "every card is hidden"
 
 
 def _find_floor(svg: ElementTree.Element, height: float) -> float:

@@ -7,8 +7,6 @@ from lessons.catalog import contents
 from tests.lessons.chapters.helpers import find_cramped_boxes, find_faults, variants
 
 ROW = Card("1001")
-ORDERS = Card("orders", heading=True)
-OUTBOX = Card("outbox", heading=True)
 
 
 @pytest.mark.parametrize("scenario", contents.scenarios(), ids=lambda scenario: scenario.slug)
@@ -27,8 +25,6 @@ def test_no_card_overflows_its_box_and_no_table_hides_all_its_rows(scenario):
         ({"cards": [ROW], "footer": "1 unacked"}, 80, "a card overflows"),
         ({"cards": [ROW], "actions": [Action("Claim", {})]}, 100, "a card overflows"),
         ({"cards": [ROW, ROW]}, 80, "the count of hidden cards overflows"),
-        ({"cards": [ORDERS, ROW]}, 90, "the table orders shows none of its rows"),
-        ({"cards": [ORDERS, ROW, OUTBOX, ROW]}, 120, "the table outbox is hidden"),
     ],
 )
 def test_the_check_reports_a_box_until_it_is_tall_enough(parts, height, fault):
