@@ -186,7 +186,9 @@ def _build_item(block: Block, location: Location, previous_title: str) -> PlanIt
     is_work = "work" in directive.flags
     is_run = location.step > 0 and not is_work
     if not location.url and set(directive.flags) - {"optional"}:
-        raise InvalidItemError('Write "<!-- 2 min -->" for a slide, or "<!-- 5 min /redelivery -->" for a run')
+        raise InvalidItemError(
+            'Write "<!-- 2 min -->" for a slide, or "<!-- 5 min /redelivery -->" for a run. Put reminders below "Note:"'
+        )
     if not (location.url or block.heading or block.screen or has_question):
         raise InvalidItemError("This slide is empty. Give it a heading, and put its minutes directly below that")
     if is_run and len(block.screen_text) > MAX_TEXT_BESIDE_RUN:
