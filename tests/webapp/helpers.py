@@ -88,3 +88,15 @@ def find_test_ids(*, in_extras):
         if ("extras" in path.relative_to(root).parts) == in_extras:
             names.update(re.findall(r'data-testid="([^"]+)"', path.read_text(encoding="utf-8")))
     return names
+
+
+def assert_ignores_trackers(client, url):
+    """Check that a page stays the same with the parameters that newsletters, ads and social sites add to links."""
+    trackers = (
+        "ref=x&ref_src=x&referrer=x&source=x&src=x&si=x&s=x&t=x&r=x&trk=x&via=x&from=x&tag=x&share=x&feature=x&page=x"
+        "&preview=x&utm_source=x&utm_id=x&gad_source=x&gclid=x&fbclid=x&mc_cid=x&_hsenc=x&triedRedirect=x&post_id=x"
+    )
+    separator = "&" if "?" in url else "?"
+    shared = client.get(url + separator + trackers, follow_redirects=True)
+    assert shared.status_code == 200
+    assert shared.text == client.get(url, follow_redirects=True).text

@@ -1,15 +1,39 @@
 """Validation of query strings and forms. Every invalid field is reported, not only the first."""
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
+from difflib import get_close_matches
 from typing import Any
 
 from flask import request
-from werkzeug.datastructures import MultiDict
+from werkzeug.datastructures import ImmutableMultiDict, MultiDict
 
 from lessons.authoring import params
 from webapp.http.exceptions import BadRequestError
 
 FORM_CONTENT_TYPES = ("application/x-www-form-urlencoded", "multipart/form-data")
+STRICT_PATH_ENDINGS = (".json", ".txt", "/stream")
+MIN_TYPO_LENGTH = 3
+MIN_TYPO_SIMILARITY = 0.8  # On difflib's scale, from 0 to 1. Any lower, and "page" would be a typo of "pace".
+
+
+def ignore_unrelated_fields(known: Collection[str]) -> None:
+    """Remove the fields that other sites add to a link, such as `ref`, from a page's `request.args`.
+
+    The `known` fields stay, and so do typos of them, for validation to report. JSON, text and streams keep every field.
+    """
+    if request.path.endswith(STRICT_PATH_ENDINGS):
+        return
+    kept = {name: values for name, values in request.args.lists() if name in known or _is_typo(name, known)}
+    request.args = ImmutableMultiDict(kept)
+
+
+def _is_typo(name: str, known: Collection[str]) -> bool:
+    name = name.lower().removesuffix("_ms")  # A setting has this suffix in Python, but not in a URL.
+    if len(name) < MIN_TYPO_LENGTH:
+        return name in known
+    candidates = [field for field in known if field[0] == name[0]]
+    has_swapped_letters = sorted(name) in map(sorted, candidates)  # difflib gives "setp" a low score.
+    return has_swapped_letters or bool(get_close_matches(name, candidates, cutoff=MIN_TYPO_SIMILARITY))
 
 
 def validate_query(
@@ -18,9 +42,12 @@ def validate_query(
     """Raise BadRequestError if the query string has an unknown, repeated or invalid field.
 
     `fields` maps each name to its allowed values, where an empty tuple allows any value. Only the field named by
-    `repeatable` may appear more than once. `query` defaults to the current request's.
+    `repeatable` may appear more than once. `query` defaults to the current request's, after `ignore_unrelated_fields`.
     """
-    if problems := _find_problems(request.args if query is None else query, fields, repeatable):
+    if query is None:
+        ignore_unrelated_fields(fields)
+        query = request.args
+    if problems := _find_problems(query, fields, repeatable):
         raise BadRequestError(problems)
 
 

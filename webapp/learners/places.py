@@ -8,7 +8,7 @@ from lessons.catalog import contents
 from lessons.simulation.recorder import STEP_LIMIT
 from webapp.http.exceptions import BadRequestError, NotFoundError
 from webapp.learners import curriculum
-from webapp.runs.query import parse_view_url
+from webapp.runs.query import list_query_fields, parse_view_url
 from webapp.stage.view_state import VIEW_FIELDS
 
 PLACE_PATTERN = re.compile(r"/[a-z0-9][a-z0-9/-]{0,80}(\?[!-~]{0,4000})?")
@@ -17,6 +17,14 @@ PLACE_PATTERN = re.compile(r"/[a-z0-9][a-z0-9/-]{0,80}(\?[!-~]{0,4000})?")
 def is_in_chapter(url: str, slug: str) -> bool:
     """Return whether `url` is a well-formed URL of that chapter's page. The query string isn't interpreted."""
     return bool(PLACE_PATTERN.fullmatch(url)) and _chapter_slug(url) == slug
+
+
+def drop_unknown_fields(url: str, slug: str) -> str:
+    """Return a chapter's URL without the query fields that it doesn't use, such as a newsletter's `ref`."""
+    known = list_query_fields(contents.chapter(slug))
+    path, _, query = url.partition("?")
+    fields = [field for field in query.split("&") if field.partition("=")[0] in known]
+    return f"{path}?{'&'.join(fields)}" if fields else path
 
 
 def nearest_existing(url: str) -> str:

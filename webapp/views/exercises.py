@@ -14,7 +14,7 @@ from lessons.catalog.exercises import UNANSWERED, Exercise, Feedback
 from webapp.content import markdown
 from webapp.content.navigation import Page, chapter_context, next_page
 from webapp.http.exceptions import BadRequestError
-from webapp.http.validation import parse_params
+from webapp.http.validation import ignore_unrelated_fields, parse_params
 from webapp.learners import summary
 from webapp.runs.query import find_exercise
 from webapp.stage import highlight
@@ -37,6 +37,8 @@ def exercise(name: str) -> str:
     """Show an exercise, and grade any answers in the query string."""
     exercise = find_exercise(name)
     feedback: list[Feedback] = []
+    if exercise.form:
+        ignore_unrelated_fields([field.name for field in params.fields(exercise.form.Params)])
     if exercise.form and request.args:
         answers, problems = parse_params(exercise.form.Params, request.args.to_dict(), request.args)
         if problems:

@@ -16,7 +16,6 @@ from webapp.db.rate_limit import SharedRateLimit
 from webapp.http import errors
 from webapp.http.exceptions import BadRequestError, NotFoundError
 from webapp.http.rate_limit import client_network
-from webapp.http.tracking_params import without_trackers
 from webapp.http.urls import link, without_root
 from webapp.http.validation import validate_form, validate_query
 from webapp.learners import curriculum, identity, places
@@ -129,9 +128,10 @@ def _record_visit(slug: str, finished: bool) -> Response:
         raise NotFoundError(f'There is no chapter "{params.truncate(slug)}".')
     validate_form("place")
     url = request.form.get("place") or f"/{slug}"
-    place = without_root(without_trackers(url))
+    place = without_root(url)
     if not places.is_in_chapter(place, slug):
         raise BadRequestError([params.invalid_value("place", place, f"a URL in this chapter, such as /{slug}?step=3")])
+    place = places.drop_unknown_fields(place, slug)
     goals = _goals_reached_at(place)
 
     def update(learner: Learner) -> None:

@@ -28,7 +28,7 @@ export function navigateInPlace(setUp, finishWork) {
     if (attempt.signal.aborted) return;
     if (isNewEntry) {
       // Plain /build leads to the first round that isn't passed, which may no longer be the one being left.
-      if (!location.search) history.replaceState(null, "", page().dataset.url);
+      if (!/[?&](round|review)=/.test(location.search)) history.replaceState(null, "", page().dataset.url);
       history.pushState(null, "", url);
     }
     // Let the browser or the server explain what went wrong.

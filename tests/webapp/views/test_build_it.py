@@ -27,7 +27,7 @@ def test_round_opens_with_its_start_and_offers_it_as_a_file(soup, client, round)
 
 
 @pytest.mark.parametrize(
-    "query", ["round=0", "round=6", "round=one", "round=1&round=2", "code=pass", "review=8", "review=1&round=1"]
+    "query", ["round=0", "round=6", "round=one", "round=1&round=2", "rond=1", "review=8", "review=1&round=1"]
 )
 def test_invalid_query_is_rejected(client, query):
     assert client.get(f"/build?{query}").status_code == 400

@@ -80,7 +80,9 @@ def test_marking_a_chapter_as_read_works_without_javascript(client):
 
 
 def test_the_saved_place_is_offered_without_tracking_parameters(client):
-    response = client.post(f"/progress/place/{FIRST}", data={"place": f"/{FIRST}?utm_source=x&step=2"}, headers=JSON)
+    response = client.post(
+        f"/progress/place/{FIRST}", data={"place": f"/{FIRST}?utm_source=x&step=2&ref=x"}, headers=JSON
+    )
 
     assert response.json == {"saved": True}
     assert exported(client)["chapters"] == []

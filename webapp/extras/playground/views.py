@@ -10,13 +10,14 @@ from lessons.authoring import params
 from lessons.extras.playground import export
 from lessons.extras.playground.examples import CHAPTER_SETTINGS, OPENING_QUERY
 from lessons.extras.playground.form import build_form
+from lessons.extras.playground.presets import FIELDS
 from lessons.extras.playground.settings_parser import Setup, parse_setup, switch_preset
 from webapp.extras.playground.rendering import PlaygroundView, render, view_of
 from webapp.http import sse
 from webapp.http.errors import handle_bad_request
 from webapp.http.exceptions import BadRequestError
 from webapp.http.urls import link
-from webapp.http.validation import validate_choice, validate_query
+from webapp.http.validation import ignore_unrelated_fields, validate_choice, validate_query
 from webapp.runs.query import parse_playback_options, parse_position
 from webapp.runs.responses import choose_template
 from webapp.stage import templating
@@ -106,6 +107,7 @@ def _given_settings(*extra: str) -> dict[str, str]:
 
 def _parse_setup(*extra: str) -> Setup:
     """Return the run that the query describes, or the opening example if it has no settings."""
+    ignore_unrelated_fields({*FIELDS, "preset", "example", *PLAYBACK_FIELDS, *extra})
     validate_query(dict.fromkeys(request.args, ()))  # Any name is allowed here, because `parse_setup` checks them.
     return parse_setup(_given_settings(*extra) or OPENING_QUERY)
 
