@@ -1,5 +1,6 @@
 // On lesson pages during a class: links back to the class, announces votes, and reports presence and progress.
 
+import { showStatus, UNREACHABLE } from "../lib/status.js";
 import { post } from "./requests.js";
 
 const CHECK_IN_MS = 5_000;
@@ -42,7 +43,10 @@ function leave() {
 async function checkIn(lost = 0) {
   if (document.hidden || !banner.isConnected) return;
   const response = await post(`${url}/check-in`, { path: location.pathname, lost }).catch(() => null);
-  if (!response || response.status >= 500 || response.status === 429) return;
+  if (!response || response.status >= 500 || response.status === 429) {
+    if (lost) showStatus(UNREACHABLE);
+    return;
+  }
   if (!response.ok || response.data.phase === "ended") return leave();
   show(response.data);
   if (lost) lostButton.textContent = "Sent. I'm still lost";

@@ -1,7 +1,7 @@
 // Ranks a symptom's causes again as soon as an answer changes. Without this script, the form's button does that.
 
 import { announce } from "../lib/announcer.js";
-import { showStatus } from "../lib/status.js";
+import { showStatus, UNREACHABLE } from "../lib/status.js";
 
 const form = document.getElementById("clues");
 let controller;
@@ -22,6 +22,6 @@ form.addEventListener("change", async () => {
     announce([...notices, first].join(" "));
     history.replaceState(null, "", url);
   } catch {
-    if (!signal.aborted) showStatus("Can't reach the server. Please try again.");
+    if (!signal.aborted) showStatus(UNREACHABLE);
   }
 });
