@@ -1,4 +1,4 @@
-"""One journey in Firefox, which applies the Content Security Policy to workers differently from Chromium."""
+"""Journeys in Firefox, which differs from Chromium in scrolling and in the Content Security Policy of workers."""
 
 import shutil
 
@@ -65,6 +65,23 @@ def test_learner_steps_crashes_answers_and_solves_an_exercise(firefox, server):
     find(firefox, "[data-run]").click()
     find(firefox, "[data-outcome], [data-python=failed]", PYTHON_TIMEOUT_MS)
     assert find(firefox, "#passed").is_displayed(), find(firefox, "[data-status]").text
+
+
+def test_back_returns_to_the_readers_place_in_a_narrow_window(firefox, server):
+    from selenium.webdriver.support.wait import WebDriverWait
+
+    firefox.set_window_size(960, 800)
+    firefox.get(f"{server.url}/outbox?ada=alone&step=1")
+    find(firefox, Stage.NEXT).click()
+    find(firefox, Stage.at_step(2))
+    link = '.main-path p a[href="/reference/outbox.py"]'
+    find(firefox, link).click()
+    find(firefox, "[data-testid=source]")
+
+    firefox.back()
+
+    is_in_view = "const box = arguments[0].getBoundingClientRect(); return box.bottom > 0 && box.top < innerHeight"
+    WebDriverWait(firefox, TIMEOUT_MS / 1000).until(lambda _: firefox.execute_script(is_in_view, find(firefox, link)))
 
 
 @pytest.mark.slow
