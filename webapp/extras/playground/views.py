@@ -9,8 +9,8 @@ from flask.typing import ResponseReturnValue
 from lessons.authoring import params
 from lessons.extras.playground import export
 from lessons.extras.playground.examples import CHAPTER_SETTINGS, OPENING_QUERY
+from lessons.extras.playground.fields import FIELDS
 from lessons.extras.playground.form import build_form
-from lessons.extras.playground.presets import FIELDS
 from lessons.extras.playground.settings_parser import Setup, parse_setup, switch_preset
 from webapp.extras.playground.rendering import PlaygroundView, render, view_of
 from webapp.http import sse
