@@ -7,7 +7,7 @@ from lessons.authoring.scenario import Comparison, Control, Scenario, Side, firs
 from lessons.chapters.c01_sync_checkout import diagram, programs
 from lessons.chapters.c01_sync_checkout.outcomes import expect_a_confirmed_order
 from lessons.chapters.c01_sync_checkout.services import Browser, CardProcessor, TimedMailer, TimedRenderer
-from lessons.chapters.c01_sync_checkout.settings import CheckoutSettings
+from lessons.chapters.c01_sync_checkout.settings import SLOW_PDF_MS, CheckoutSettings
 from lessons.simulation import facts
 from lessons.simulation.durations import format_duration
 from lessons.simulation.narration import capitalize
@@ -86,7 +86,7 @@ SCENARIOS = [
         diagram=diagram.draw_inline,
         outcome=expect_a_confirmed_order,
         key_steps=KEY_STEPS,
-        controls=[Control("pdf", ["60ms", "2s"])],
+        controls=[Control("pdf", ["60ms", f"{SLOW_PDF_MS}ms"])],
         caption=caption,
     ),
     Scenario(

@@ -4,6 +4,9 @@ from dataclasses import dataclass
 
 from lessons.authoring import params
 
+SLOW_PDF_MS = 200
+"""The slower choice under the diagram. It is short enough for both choices to be drawn to one scale."""
+
 
 @dataclass(frozen=True)
 class CheckoutSettings:

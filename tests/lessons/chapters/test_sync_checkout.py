@@ -1,7 +1,7 @@
 import pytest
 
 from lessons.catalog import contents
-from lessons.chapters.c01_sync_checkout.diagram import request_spans
+from lessons.chapters.c01_sync_checkout.diagram import checkout_box, request_spans
 from lessons.simulation import facts
 
 
@@ -58,3 +58,16 @@ def test_a_queued_receipt_survives_the_outage():
 )
 def test_the_spans_show_only_the_work_of_the_latest_request(name, step, expected):
     assert [call for span in request_spans(play(name).at(step)) for call in span.calls] == expected
+
+
+def test_both_choices_of_pdf_time_are_drawn_to_the_same_scale():
+    scenario = contents.scenario("sync-checkout")
+    [control] = scenario.controls
+
+    def charge_bar(pdf):
+        run = scenario.play(pdf_ms=scenario.parse({"pdf": pdf}).pdf_ms)
+        shapes = checkout_box(run.end).figure.draw(400, 160)
+        return next(shape for shape in shapes if getattr(shape, "solid", False))
+
+    quick, slow = control.values
+    assert charge_bar(quick) == charge_bar(slow)
