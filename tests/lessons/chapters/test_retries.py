@@ -85,7 +85,7 @@ def test_the_puzzle_needs_jitter_and_at_least_one_other_change():
     solutions = set(filter(is_solution, product(attempts, delays, ("none", "equal", "full"))))
 
     assert solutions == {
-        (*policy, jitter) for policy in [("3", "5s"), ("6", "1s"), ("6", "5s")] for jitter in ("equal", "full")
+        (*policy, jitter) for policy in [("3", "5s"), ("6", "3s"), ("6", "5s")] for jitter in ("equal", "full")
     }
 
 
@@ -122,3 +122,14 @@ def test_backoff_alone_runs_out_of_attempts_before_the_provider_is_back(settings
 def test_a_receipt_that_is_sent_at_the_deadline_is_on_time():
     run = play("retries/tune", base_ms=20_000, jitter="full", max_attempts=2)
     assert (run.end.steps(facts.SideEffect)[-1].at_ms, run.outcome().status) == (20_000, "good")
+
+
+def test_jitter_lowers_the_peak_with_every_delay_that_the_puzzle_offers():
+    scenario = contents.scenario("retries/tune")
+    _, delays, _ = scenario.controls
+
+    for delay in delays.values:
+        base_ms = scenario.parse({"base": delay}).base_ms
+        runs = [scenario.play(base_ms=base_ms, jitter=jitter) for jitter in ("none", "equal", "full")]
+        none, equal, full = (count_traffic(run.end).retry_peak for run in runs)
+        assert none > equal > full, delay
