@@ -1,16 +1,10 @@
 """What a change of settings did to a run. A control plays these steps, so that its effect is seen at once."""
 
 from lessons.authoring.scenario import MAX_PACED_STEPS, Run
+from lessons.simulation import facts
 
 MAX_STEPS = 3
 """How many steps are played before the last one."""
-
-
-def end_alike(run: Run, previous: Run) -> bool:
-    """Return whether two runs end with the same verdict or the same picture, so that a change is easy to miss."""
-    if run.outcome().label == previous.outcome().label:
-        return True
-    return run.scenario.diagram(run.end).boxes == previous.scenario.diagram(previous.end).boxes
 
 
 def steps_that_differ(run: Run, previous: Run) -> list[int]:
@@ -40,4 +34,7 @@ def _find_changes(run: Run, previous: Run) -> list[int]:
     played = [number for number in run.stops[1:-1] if not run.is_bookkeeping(number)]
     changed = [number for number in played if (run.at(number).now_ms, run.caption(number)) not in old_steps]
     first_new = next((number for number in changed if run.caption(number) not in old_captions), 0)
+    if first_new:  # A crash may be the same in both runs, but the new ending makes no sense without it.
+        crashes = {step.number for step in run.end.steps(facts.Crashed)}
+        changed = sorted({*changed, *(crashes & evidence)})
     return [number for number in changed if number == first_new or (number > first_new and number in important)]

@@ -86,7 +86,7 @@ SHOP = Scenario(
         "first-retry": first(facts.RetryScheduled),
         "dead-letter": first(facts.DeadLettered),
     },
-    controls=[Control("double_click", ["no", "yes"]), Control("address")],
+    controls=[Control("double_click", ["no", "yes"], replays=True), Control("address")],
 )
 
 CRASH = Scenario(
@@ -109,7 +109,7 @@ SCENARIOS = [
         SHOP,
         name="outage",
         title="An outage",
-        controls=[Control("outage", list(SERVICES)), Control("duration", ["3s", "1m"])],
+        controls=[Control("outage", list(SERVICES), replays=True), Control("duration", ["3s", "1m"], replays=True)],
     ),
     CRASH,
 ]

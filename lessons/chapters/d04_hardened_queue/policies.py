@@ -180,7 +180,9 @@ SCENARIOS = [
         _judge_attempt_limit,
         Control("shared_limit"),
     ),
-    _scenario("resubmit", "Resubmission", ResubmitSettings, run_resubmit, _judge_dead_id, Control("on_dead_id")),
+    _scenario(
+        "resubmit", "Resubmission", ResubmitSettings, run_resubmit, _judge_dead_id, Control("on_dead_id", replays=True)
+    ),
     _scenario(
         "window", "Deduplication window", WindowSettings, run_window, _judge_window, Control("window", ["5m", "1h"])
     ),

@@ -1,7 +1,11 @@
-"""Every box has room for its cards, in both layouts and at every step."""
+"""Every box has room for its cards, in both layouts and at every step, and every control has a visible effect."""
+
+from dataclasses import replace
+from itertools import combinations
 
 import pytest
 
+from lessons.authoring import params
 from lessons.authoring.diagram import Action, Box, Card
 from lessons.catalog import contents
 from tests.lessons.chapters.helpers import find_cramped_boxes, find_faults, variants
@@ -32,3 +36,22 @@ def test_the_check_reports_a_box_until_it_is_tall_enough(parts, height, fault):
 
     assert list(find_faults(box, 200, height)) == [fault]
     assert list(find_faults(box, 200, height + 50)) == []
+
+
+@pytest.mark.parametrize("scenario", contents.scenarios(), ids=lambda scenario: scenario.slug)
+def test_a_control_that_goes_straight_to_the_ending_changes_it(scenario):
+    fields = {field.name: field for field in params.fields(scenario.Params)}
+
+    def ending(setting, value):
+        run = scenario.play(**vars(scenario.parse({setting: value}, optional_crash=True)))
+        boxes = [
+            replace(box, figure=box.figure and box.figure.draw(400, 200)) for box in scenario.diagram(run.end).boxes
+        ]
+        return run.caption(run.last), boxes
+
+    for control in scenario.controls:
+        if control.replays or control.picks_listing:
+            continue
+        values = control.values or [value for value, _ in fields[control.setting].kind.options]
+        endings = [ending(control.setting, value) for value in values]
+        assert all(one != other for one, other in combinations(endings, 2)), f"{control.setting} needs replays=True"
