@@ -75,14 +75,15 @@ def test_a_double_click_adds_or_removes_once_and_moves_twice(open_page):
         expect(page).to_have_url(re.compile(f"code={code}(&|#|$)"))
 
 
-def test_a_phone_keeps_the_code_and_the_verdict_on_one_screen(open_page):
-    page = open_page("/outbox/fix-it?code=tx.save.end.outbox", viewport=PHONE, has_touch=True)
+def test_a_phone_shows_the_run_and_then_the_code_with_its_verdict(open_page):
+    page = open_page("/outbox/fix-it?code=tx.save.end.outbox&pace=20", viewport=PHONE, has_touch=True)
     expect(page.get_by_role("heading", name="Fix it")).to_be_in_viewport()
     page.get_by_role("link", name="Move up: add_to_outbox").tap()
     expect(page.locator(".transaction .tile")).to_have_count(3)
     page.get_by_role("link", name="Try to break it").tap()
-    expect(page.locator(".scene").get_by_text("It survives all 5 crashes")).to_be_in_viewport()
+    expect(page.locator("#stage .diagram")).to_be_in_viewport(ratio=0.95)
     expect(page.locator(".board")).to_be_in_viewport(ratio=0.95)
+    expect(page.locator(".scene").get_by_text("It survives all 5 crashes")).to_be_in_viewport()
 
 
 def test_edits_dont_scroll_the_page_under_a_finger(open_page):

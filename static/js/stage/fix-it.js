@@ -1,12 +1,40 @@
 // "Fix it" without page loads. An edit keeps the focus on its button and is announced, and a check plays its run.
 
 import { announce } from "../lib/announcer.js";
-import { go, urlOf, withPace } from "./navigation.js";
+import { go, isPlaying, LAST_FRAME_MS, revealRun, sideBySide, urlOf, withPace } from "./navigation.js";
 
 const puzzle = document.querySelector(".puzzle");
 
 // Each edit waits for the one before it and then reads its link again, so that quick presses all count.
 let presses = Promise.resolve();
+
+function revealVerdict() {
+  puzzle.parentElement.querySelector(".goal-feedback").scrollIntoView({ block: "nearest" });
+}
+
+function revealCode() {
+  puzzle.scrollIntoView({ block: "nearest" });
+  revealVerdict();
+}
+
+// A narrow screen has no room for both the code and its run. It shows the run, and then returns to the code, unless
+// the learner has done something else in the meantime.
+let returnsToCode = false;
+
+for (const type of ["pointerdown", "keydown", "wheel"]) {
+  document.addEventListener(type, () => {
+    returnsToCode = false;
+  });
+}
+
+document.addEventListener("stage:change", () => {
+  if (!returnsToCode || isPlaying()) return;
+  setTimeout(() => {
+    if (!returnsToCode || isPlaying()) return;
+    returnsToCode = false;
+    revealCode();
+  }, LAST_FRAME_MS);
+});
 
 async function press(id) {
   const link = document.getElementById(id);
@@ -18,8 +46,10 @@ async function press(id) {
   // The update may have replaced the link. Don't take the focus back from a reader who has moved on.
   if (hadFocus && document.activeElement === document.body) document.getElementById(id)?.focus();
   if (plays) {
-    if (isCheck) puzzle.scrollIntoView({ block: "nearest" });
-    puzzle.parentElement.querySelector(".goal-feedback").scrollIntoView({ block: "nearest" });
+    returnsToCode = !sideBySide.matches && isPlaying();
+    if (returnsToCode) revealRun();
+    else if (isCheck) revealCode();
+    else revealVerdict();
     return;
   }
   const line = document.getElementById(edits) ?? document.getElementById(`${edits}-spare`);
