@@ -9,11 +9,8 @@ class RepeatingQueue:
 
     def __init__(self, recorder: Recorder) -> None:
         self.recorder = recorder
-        self.deliveries = 0
 
     def deliver(self, message: Job) -> Job:
-        self.deliveries += 1
-        again = f" again (delivery {self.deliveries})" if self.deliveries > 1 else ""
-        description = f"delivers {message.id} to both consumers{again}"
+        description = f"delivers {message.id}"
         self.recorder.note("delivery", description, (message.id, message.payload["total_kobo"]))
         return message
