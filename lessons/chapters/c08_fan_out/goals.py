@@ -11,6 +11,12 @@ def is_parcel_lost_needlessly(end: Moment) -> bool:
     return not subscribers.effects(end, "warehouse") and not warehouse_failures
 
 
+def explain_warehouse_outage(end: Moment) -> str | None:
+    if subscribers.effects(end, "warehouse"):
+        return None
+    return "Ada lost her parcel, but the warehouse was down. It has to stay up."
+
+
 GOALS = [
     Goal(
         id="lose-the-parcel",
@@ -18,6 +24,7 @@ GOALS = [
         hint="Each attempt starts at the first line. What happens when the attempts run out?",
         explanation="Every attempt failed at the email, so the job was dead-lettered before it reached the warehouse.",
         is_reached=is_parcel_lost_needlessly,
+        explain_miss=explain_warehouse_outage,
         solution={"subscriber": "email", "duration_ms": 60_000},
     ),
 ]
