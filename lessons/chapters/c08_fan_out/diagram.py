@@ -6,7 +6,7 @@ from lessons.authoring import components, subscribers
 from lessons.authoring.diagram import Area, Box, Card, Diagram, Layout, Point, Tone
 from lessons.authoring.moment import Moment
 from lessons.authoring.subscribers import RELAY, SUBSCRIBERS
-from lessons.chapters.c08_fan_out.outcomes import latest_status, skipped_updates
+from lessons.chapters.c08_fan_out.outcomes import latest_status, page_version, skipped_updates, versions
 from lessons.simulation import facts
 from lessons.simulation.recorded_fulfillment import worker_name
 
@@ -20,16 +20,16 @@ LOYALTY = SUBSCRIBERS["loyalty"].target
 def lay_out_rows() -> tuple[Layout, Layout]:
     """Return the wide and tall layouts with a row for each subscriber. A shared queue spans all three rows."""
     wide: dict[str, Area] = {RELAY: (0, 130, 150, 42), "jobs": (200, 0, 190, 302)}
-    tall: dict[str, Area] = {RELAY: (0, 0, 150, 42), "jobs": (0, 66, 170, 456)}
+    tall: dict[str, Area] = {RELAY: (0, 0, 150, 42), "jobs": (0, 66, 170, 482)}
     routes: dict[str, list[Point]] = {}
     for row, (name, subscriber) in enumerate(SUBSCRIBERS.items()):
         worker = worker_name(name)
         y = row * 102
-        wide |= {name: (182, y, 252, 98), worker: (490, y, 116, 98), subscriber.target: (632, y, 168, 98)}
-        y = 50 + row * 160
-        tall |= {name: (14, y, 180, 152), worker: (244, y, 116, 62), subscriber.target: (198, y + 78, 162, 74)}
+        wide |= {name: (182, y, 252, 98), worker: (490, y, 108, 98), subscriber.target: (622, y, 178, 98)}
+        y = 50 + row * 168
+        tall |= {name: (14, y, 180, 162), worker: (244, y, 116, 62), subscriber.target: (208, y + 78, 152, 84)}
         routes[f"{RELAY}>{name}"] = [(3, 42), (3, y + 54), (14, y + 54)]
-    return Layout(800, 302, wide), Layout(360, 522, tall, routes)
+    return Layout(800, 302, wide), Layout(360, 548, tall, routes)
 
 
 ROWS = lay_out_rows()
@@ -40,6 +40,7 @@ ONE_JOB = (
         {
             RELAY: (0, 132, 116, 42),
             "jobs": (152, 104, 206, 98),
+            "dead-letters": (152, 230, 206, 76),
             WORKER: (424, 104, 116, 98),
             EMAIL: (604, 0, 196, 98),
             WAREHOUSE: (604, 104, 196, 98),
@@ -48,20 +49,21 @@ ONE_JOB = (
     ),
     Layout(
         360,
-        386,
+        472,
         {
-            RELAY: (0, 28, 116, 42),
-            "jobs": (146, 0, 214, 98),
-            WORKER: (0, 224, 116, 80),
-            EMAIL: (164, 142, 196, 76),
-            WAREHOUSE: (164, 226, 196, 76),
-            LOYALTY: (164, 310, 196, 76),
+            "dead-letters": (146, 0, 214, 76),
+            RELAY: (0, 114, 116, 42),
+            "jobs": (146, 86, 214, 98),
+            WORKER: (0, 310, 116, 80),
+            EMAIL: (164, 228, 196, 76),
+            WAREHOUSE: (164, 312, 196, 76),
+            LOYALTY: (164, 396, 196, 76),
         },
         {
-            "claim": [(20, 224), (20, 84), (146, 84)],
-            "report": [(80, 224), (80, 120), (200, 120), (200, 98)],
-            f"{WORKER}>{EMAIL}": [(116, 240), (136, 240), (136, 180), (164, 180)],
-            f"{WORKER}>{LOYALTY}": [(116, 288), (136, 288), (136, 348), (164, 348)],
+            "claim": [(20, 310), (20, 170), (146, 170)],
+            "report": [(80, 310), (80, 206), (200, 206), (200, 184)],
+            f"{WORKER}>{EMAIL}": [(116, 326), (136, 326), (136, 266), (164, 266)],
+            f"{WORKER}>{LOYALTY}": [(116, 374), (136, 374), (136, 434), (164, 434)],
         },
     ),
 )
@@ -76,7 +78,7 @@ UPDATES = (
             PAGE: (616, 45, 184, 140),
         },
     ),
-    Layout(360, 490, {"jobs": (20, 0, 320, 180), WORKER: (20, 220, 320, 116), PAGE: (20, 370, 320, 120)}),
+    Layout(360, 490, {"jobs": (20, 0, 320, 194), WORKER: (20, 234, 320, 102), PAGE: (20, 370, 320, 120)}),
 )
 
 
@@ -107,9 +109,15 @@ def subscriber_queue_box(moment: Moment, name: str) -> Box:
 
 
 def draw_one_job(moment: Moment) -> Diagram:
+    queue = subscribers.queue_box(moment, "jobs", "Queue")
+    dead_letters = components.dead_letter_box(moment)
+    if dead_letters.cards:
+        queue = replace(queue, cards=())
+        dead_letters = replace(dead_letters, cards=[replace(card, note="", detail="") for card in dead_letters.cards])
     boxes = [
         components.process_box(moment, RELAY, "repeat"),
-        subscribers.queue_box(moment, "jobs", "Queue"),
+        queue,
+        dead_letters,
         subscribers.worker_box(moment, WORKER),
         *(subscribers.effect_box(moment, name) for name in SUBSCRIBERS),
     ]
@@ -134,15 +142,23 @@ def draw_updates(moment: Moment) -> Diagram:
     history = " → ".join(shown) if len(shown) > 1 else ""
     skipped = [Card(job, "skipped", "good") for job in skipped_updates(moment)]
     worker = components.worker_box(moment, WORKER)
-    boxes = [
-        components.process_box(moment, RELAY, "repeat"),
-        components.queue_box(moment),
-        replace(worker, cards=[*worker.cards, *skipped]),
-        Box(PAGE, "Ada's order page", "monitor", value=shown[-1], value_tone=tone, footer=history),
-    ]
+    worker = replace(worker, cards=[*worker.cards, *skipped])
+    queue = components.queue_box(moment)
+    page = Box(PAGE, "Ada's order page", "monitor", value=shown[-1], value_tone=tone, footer=history)
+    if moment.params.version_check:
+        queue = with_versions(moment, queue)
+        worker = with_versions(moment, worker)
+        page = replace(page, footer=f"version {page_version(moment)}")
+    boxes = [components.process_box(moment, RELAY, "repeat"), queue, worker, page]
     wires = [
         components.enqueue_wire(moment, RELAY),
         *components.worker_wires(moment, WORKER),
         components.effect_wire(moment, WORKER, PAGE, "update"),
     ]
     return Diagram(*UPDATES, boxes, wires)
+
+
+def with_versions(moment: Moment, box: Box) -> Box:
+    """Add the version of its update to each job in a box."""
+    by_job = versions(moment)
+    return replace(box, cards=[replace(card, detail=f"version {by_job[card.label]}") for card in box.cards])

@@ -69,6 +69,17 @@ def latest_status(moment: Moment) -> str | None:
     return str(newest.get("status")) if newest else None
 
 
+def versions(moment: Moment) -> dict[str, object]:
+    """Return the version of each update so far, by job ID."""
+    return {fact.job.id: fact.payload["version"] for fact in moment.facts(facts.Enqueued)}
+
+
+def page_version(moment: Moment) -> object:
+    """Return the version of the update that is on the page, or 0 before the first update."""
+    update = moment.latest(facts.SideEffect)
+    return versions(moment)[update.job] if update and update.job else 0
+
+
 def skipped_updates(moment: Moment) -> list[str]:
     """Return the IDs of the acked jobs whose status has never been on the page."""
     return [
@@ -90,6 +101,6 @@ def expect_latest_status(moment: Moment) -> Outcome:
     if not moment.finished:
         return Outcome("pending", "Updates in progress", "The updates are still being applied.", evidence)
     summary = f"Ada's page shows the latest status, “{latest}”."
-    if skipped := skipped_updates(moment):
-        summary = f"The worker skipped {join_names(skipped)}. {summary}"
+    if skipped_updates(moment):
+        summary = f"The worker skipped the older version. {summary}"
     return Outcome("good", f"Shows “{latest}”", summary, evidence)

@@ -99,7 +99,8 @@ def run_old_update(settings: UpdateSettings, recorder: Recorder) -> None:
 def caption_skipped_update(moment: Moment) -> str | None:
     fact = moment.fact
     if isinstance(fact, facts.Acked) and fact.job.id in outcomes.skipped_updates(moment):
-        return f"The worker acks {fact.job.id} without changing the page."
+        version = outcomes.versions(moment)[fact.job.id]
+        return f"The page already has version {outcomes.page_version(moment)}, so the worker skips version {version}."
     return None
 
 

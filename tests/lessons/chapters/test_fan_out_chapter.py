@@ -64,3 +64,21 @@ def test_the_diagram_highlights_only_the_service_being_called():
     run = play("one-job")
     wires = run.scenario.diagram(run.at("parcel")).wires
     assert [wire.target for wire in wires if wire.tone == "active"] == ["the warehouse"]
+
+
+def last_boxes(run):
+    return {box.title: box for box in run.scenario.diagram(run.end).boxes}
+
+
+def test_the_version_check_shows_the_two_versions_that_it_compared():
+    boxes = last_boxes(play("old-update", version_check=True))
+
+    assert [(card.note, card.detail) for card in boxes["Worker"].cards] == [("skipped", "version 1")]
+    assert boxes["Ada's order page"].footer == "version 2"
+
+
+def test_the_single_job_leaves_the_queue_when_it_is_dead_lettered():
+    boxes = last_boxes(play("one-job", duration_ms=60_000))
+
+    assert not boxes["Queue"].cards
+    assert [card.label for card in boxes["Dead-letter queue"].cards] == ["order-1001-paid"]
