@@ -33,7 +33,7 @@ def repeated_keys(moment: Moment) -> list[Step]:
 
 
 def repeated_ids(moment: Moment) -> list[Step]:
-    """Return the steps at which the loyalty worker found its job's ID already recorded."""
+    """Return the steps at which the loyalty worker found the message ID already recorded."""
     return moment.steps(facts.RowsWritten, table="processed_messages", count=0)
 
 

@@ -32,12 +32,12 @@ QUESTIONS = [
     Question(
         name="without-an-outbox",
         prompt=(
-            "The consumer is idempotent, but there is no outbox. Checkout crashes just after it commits the order. "
-            "How many times is Ada credited?"
+            "The consumer is idempotent, but there is no outbox. If checkout crashes just after it commits "
+            "this order, how many times is Ada credited?"
         ),
         scenario="crash",
         settings={"design": "idempotent-consumer", "crash": "after-commit"},
-        ask_at="crash",
+        ask_at="order-inserted",
         reveal_at="last",
         answer=result,
         choices=[

@@ -99,7 +99,7 @@ CRASH = Scenario(
     diagram=diagram.draw,
     outcome=outcomes.outcome,
     caption=outcomes.caption,
-    key_steps={"crash": first(facts.Crashed)},
+    key_steps={"order-inserted": first(facts.RowsWritten, table="orders"), "crash": first(facts.Crashed)},
 )
 
 SCENARIOS = [

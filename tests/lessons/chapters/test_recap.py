@@ -148,7 +148,7 @@ def test_every_outage_has_its_own_ending():
         (
             {"process": "loyalty", "crash": "before-ack", "address": "bad"},
             "duplicate-skipped",
-            "Job ID (already recorded): order-1001-paid:loyalty",
+            "Message ID (repeated): order-1001-paid:loyalty",
         ),
         ({"address": "bad"}, "dead-letter", "Dead-letter queue: receipt permanent error"),
     ],
