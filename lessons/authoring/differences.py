@@ -34,7 +34,20 @@ def _find_changes(run: Run, previous: Run) -> list[int]:
     played = [number for number in run.stops[1:-1] if not run.is_bookkeeping(number)]
     changed = [number for number in played if (run.at(number).now_ms, run.caption(number)) not in old_steps]
     first_new = next((number for number in changed if run.caption(number) not in old_captions), 0)
+    first_new = _find_new_outage(run, previous) or first_new
     if first_new:  # A crash may be the same in both runs, but the new ending makes no sense without it.
         crashes = {step.number for step in run.end.steps(facts.Crashed)}
         changed = sorted({*changed, *(crashes & evidence)})
     return [number for number in changed if number == first_new or (number > first_new and number in important)]
+
+
+def _find_new_outage(run: Run, previous: Run) -> int | None:
+    """Return the first failed call to a service that worked in the previous run.
+
+    When an outage moves to another service, this matters more than the earlier steps that now succeed.
+    """
+    failed_before = {failure.service for failure in previous.end.facts(facts.CallFailed)}
+    for step in run.end.steps(facts.CallFailed):
+        if isinstance(step.fact, facts.CallFailed) and step.fact.service not in failed_before:
+            return step.number
+    return None

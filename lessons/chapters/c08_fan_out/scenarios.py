@@ -119,7 +119,10 @@ KEY_STEPS = {
     "points-credited": first(facts.RowsWritten, table="loyalty"),
     "empty-poll": first(facts.PolledEmpty),
 }
-OUTAGE_CONTROLS = [Control("subscriber", ["email", "warehouse"], replays=True), Control("duration", ["3s", "1m"])]
+OUTAGE_CONTROLS = [
+    Control("subscriber", ["email", "warehouse"], replays=True),
+    Control("duration", ["3s", "1m"], replays=True),
+]
 
 SHOP_FUNCTIONS = (relay, FanOut.enqueue, send_receipt, pick_items, credit_points)
 

@@ -86,7 +86,7 @@ SHOP = Scenario(
         "first-retry": first(facts.RetryScheduled),
         "dead-letter": first(facts.DeadLettered),
     },
-    controls=[Control("double_click", ["no", "yes"], replays=True), Control("address")],
+    controls=[Control("double_click", ["no", "yes"], replays=True), Control("address", replays=True)],
 )
 
 CRASH = Scenario(
