@@ -7,6 +7,7 @@ from lessons.authoring.diagram import Area, Box, Card, Diagram, Layout, Point, T
 from lessons.authoring.moment import Moment
 from lessons.authoring.subscribers import RELAY, SUBSCRIBERS
 from lessons.chapters.c08_fan_out.outcomes import latest_status, page_version, skipped_updates, versions
+from lessons.chapters.c08_fan_out.settings import UpdateSettings
 from lessons.simulation import facts
 from lessons.simulation.recorded_fulfillment import worker_name
 
@@ -131,7 +132,7 @@ def draw_one_job(moment: Moment) -> Diagram:
     return Diagram(*ONE_JOB, boxes, wires)
 
 
-def draw_updates(moment: Moment) -> Diagram:
+def draw_updates(moment: Moment[UpdateSettings]) -> Diagram:
     shown = ["new", *(fact.key for fact in moment.facts(facts.SideEffect))]
     latest = latest_status(moment)
     tone: Tone = "plain"
