@@ -35,7 +35,7 @@ def _find_changes(run: Run, previous: Run) -> list[int]:
     changed = [number for number in played if (run.at(number).now_ms, run.caption(number)) not in old_steps]
     first_new = next((number for number in changed if run.caption(number) not in old_captions), 0)
     first_new = _find_new_outage(run, previous) or first_new
-    if first_new:  # A crash or a dead letter may be the same in both runs, but the new ending makes no sense without it.
+    if first_new:  # A crash or dead letter may be the same in both runs, but the ending makes no sense without it.
         causes = {step.number for step in (*run.end.steps(facts.Crashed), *run.end.steps(facts.DeadLettered))}
         changed = sorted({*changed, *(causes & evidence)})
     return [number for number in changed if number == first_new or (number > first_new and number in important)]
