@@ -13,6 +13,7 @@ from webapp.http.exceptions import BadRequestError
 FORM_CONTENT_TYPES = ("application/x-www-form-urlencoded", "multipart/form-data")
 STRICT_PATH_ENDINGS = (".json", ".txt", "/stream")
 MIN_TYPO_LENGTH = 3
+LONG_NAME_LENGTH = 8
 MIN_TYPO_SIMILARITY = 0.8  # On difflib's scale, from 0 to 1. Any lower, and "page" would be a typo of "pace".
 
 
@@ -31,7 +32,10 @@ def _is_typo(name: str, known: Collection[str]) -> bool:
     name = name.lower().removesuffix("_ms")  # A setting has this suffix in Python, but not in a URL.
     if len(name) < MIN_TYPO_LENGTH:
         return name in known
-    candidates = [field for field in known if field[0] == name[0]]
+    if name.endswith("_id"):  # A newsletter's `subscriber_id` isn't a typo of `subscriber`.
+        known = [field for field in known if field.endswith("_id")]
+    # Short names often resemble each other by chance, so their first letters must match too.
+    candidates = [field for field in known if field[0] == name[0] or len(name) >= LONG_NAME_LENGTH]
     has_swapped_letters = sorted(name) in map(sorted, candidates)  # difflib gives "setp" a low score.
     return has_swapped_letters or bool(get_close_matches(name, candidates, cutoff=MIN_TYPO_SIMILARITY))
 

@@ -67,6 +67,7 @@ def test_a_shared_link_opens_the_same_page(client, url):
     [
         ("/retries", "max_atempts"),
         ("/retries", "maxAttempts"),
+        ("/retries", "attempts"),
         ("/redelivery", "setp"),
         ("/redelivery", "stp"),
         ("/redelivery", "Step"),
@@ -89,3 +90,7 @@ def test_a_page_reports_a_near_miss_of_a_real_name(client, path, field):
 @pytest.mark.parametrize("endpoint", ["run.json", "run.txt", "stream"])
 def test_json_text_and_streams_reject_any_unknown_field(client, page, endpoint):
     assert client.get(f"{page}/{endpoint}?ref=x").status_code == 400
+
+
+def test_a_newsletters_subscriber_id_is_not_a_typo(client):
+    assert client.get("/fan-out/one-job?subscriber_id=1").status_code == 200
