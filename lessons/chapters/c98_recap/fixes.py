@@ -23,7 +23,7 @@ class Fix(NamedTuple):
 
 def find_fixes(moment: Moment) -> list[Fix]:
     """Return the fixes that have been needed. The first is the one that best tells this run from similar ones."""
-    finders = (_transaction, _outbox, _idempotency_key, _recorded_id, _paid_check, _lease, _retry, _another_click)
+    finders = (_transaction, _outbox, _idempotency_key, _recorded_id, _another_click, _paid_check, _lease, _retry)
     return [fix for find in finders if (fix := find(moment))]
 
 
@@ -84,7 +84,7 @@ def _recorded_id(moment: Moment) -> Fix | None:
 
 def _paid_check(moment: Moment) -> Fix | None:
     if check := find_already_paid(moment):
-        return Fix("is_paid", "her extra click found the order already paid", [check])
+        return Fix("a check", "her extra click found the order already paid", [check])
     return None
 
 
@@ -112,5 +112,5 @@ def _another_click(moment: Moment) -> Fix | None:
         return None
     clicks = len(moment.at(charge).steps(facts.Noted, topic="click"))
     if clicks > 1:
-        return Fix("a new click", f"she had to click Pay {times(clicks)}, which is safe", [charge])
+        return Fix("a new click", f"she safely clicked Pay {times(clicks)}", [charge])
     return None

@@ -84,7 +84,7 @@ def test_the_whole_shop_survives_every_crash_and_a_short_outage(outage):
 @pytest.mark.parametrize(
     ("settings", "effects", "status", "label"),
     [
-        ({"double_click": True}, (1, 1, 1, 204), "good", "Saved by is_paid"),
+        ({"double_click": True}, (1, 1, 1, 204), "good", "Saved by a check"),
         ({"address": "bad"}, (1, 0, 1, 204), "bad", "1 dead letter"),
         ({"outage": "card"}, (1, 1, 1, 204), "good", "Saved by a new click"),
         ({"outage": "card", "duration_ms": 60_000}, (1, 1, 1, 204), "good", "Saved by a new click"),
@@ -112,7 +112,7 @@ def test_the_outcome_notices_a_duplicate(monkeypatch):
         ("checkout", "before-charge", "Saved by a new click"),
         ("checkout", "before-update-orders", "Saved by a key"),  # Its transaction has nothing to roll back.
         ("checkout", "before-insert-outbox", "Saved by a rollback"),
-        ("checkout", "after-commit", "Saved by is_paid"),
+        ("checkout", "after-commit", "Saved by a check"),
         ("relay", "before-enqueue-3", "Saved by the outbox"),
         ("relay", "before-update-outbox", "Saved by a key"),  # Every queue already had its copy.
         ("email", "before-claim", "No harm done"),
