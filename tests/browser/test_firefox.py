@@ -1,6 +1,7 @@
 """Journeys in Firefox, which differs from Chromium in scrolling and in the Content Security Policy of workers."""
 
 import shutil
+import sys
 
 import pytest
 from browser_helpers import DESKTOP, PYTHON_TIMEOUT_MS, TIMEOUT_MS, Stage
@@ -97,3 +98,17 @@ def test_learner_fails_and_then_passes_every_round_of_build_it(firefox, server):
             find(firefox, "[data-outcome], [data-python=failed]", PYTHON_TIMEOUT_MS)
             assert find(firefox, "#result").get_attribute("data-status") == status
             find(firefox, "#stage .diagram svg")
+
+
+def test_a_copied_reference_file_is_the_same_program(firefox, server):
+    from selenium.webdriver import ActionChains, Keys
+
+    modifier = Keys.COMMAND if sys.platform == "darwin" else Keys.CONTROL
+    firefox.get(f"{server.url}/reference/clock.py")
+    firefox.execute_script("getSelection().selectAllChildren(arguments[0])", find(firefox, "[data-testid=source]"))
+    ActionChains(firefox).key_down(modifier).send_keys("c").key_up(modifier).perform()
+    firefox.get("data:text/html,<textarea>")
+    editor = find(firefox, "textarea")
+    editor.send_keys(modifier, "v")
+
+    assert editor.get_property("value").strip() == excerpts.read_source("reference/clock.py").strip()
