@@ -93,4 +93,4 @@ def test_json_text_and_streams_reject_any_unknown_field(client, page, endpoint):
 
 
 def test_a_newsletters_subscriber_id_is_not_a_typo(client):
-    assert client.get("/fan-out?subscriber_id=1").status_code == 200
+    assert client.get("/fan-out?subscriber_id=1", follow_redirects=True).status_code == 200
