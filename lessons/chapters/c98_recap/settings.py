@@ -19,8 +19,8 @@ SERVICES = {
 
 @dataclass(frozen=True)
 class ShopSettings:
-    double_click: bool = params.flag(False, label="Double click")
-    address: str = params.choice("good", {"good": "Good", "bad": "Bad"}, label="Address")
+    double_click: bool = params.flag(False, label="Two clicks")
+    address: str = params.choice("good", {"good": "Good", "bad": "Bad"}, label="Email address")
     outage: str = params.choice(
         "none", {"none": "None", **{name: name.capitalize() for name in SERVICES}}, label="Outage"
     )
