@@ -237,6 +237,7 @@ SCENARIOS = [
             "charge": first(facts.SideEffect, kind="charge"),
             "crash": first(facts.Crashed),
             "second-click": nth(2, facts.Noted, topic="click"),
+            "key-sent": first(facts.Noted, topic="new key"),
             "key-recognized": first(facts.Noted, topic="known key"),
             "commit": first(facts.Committed),
         },

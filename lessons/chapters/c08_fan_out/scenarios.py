@@ -107,6 +107,7 @@ def caption_skipped_update(moment: Moment) -> str | None:
 KEY_STEPS = {
     "published": nth(3, facts.Enqueued),
     "crash": first(facts.Crashed),
+    "restart": first(facts.Restarted),
     "duplicates-ignored": nth(3, facts.DuplicateIgnored),
     "first-receipt": first(facts.SideEffect, kind="receipt"),
     "second-receipt": nth(2, facts.SideEffect, kind="receipt"),

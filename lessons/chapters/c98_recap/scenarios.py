@@ -70,6 +70,7 @@ SHOP = Scenario(
     outcome=shop_story.outcome,
     caption=shop_story.caption,
     key_steps={
+        "key-sent": first(facts.Noted, topic="new key", actor=CHECKOUT),
         "charge": first(facts.SideEffect, kind="charge"),
         "second-click": nth(2, facts.Noted, topic="click"),
         "commit": first(facts.Committed, actor=CHECKOUT),
@@ -99,7 +100,15 @@ CRASH = Scenario(
     diagram=diagram.draw,
     outcome=outcomes.outcome,
     caption=outcomes.caption,
-    key_steps={"order-inserted": first(facts.RowsWritten, table="orders"), "crash": first(facts.Crashed)},
+    key_steps={
+        "order-inserted": first(facts.RowsWritten, table="orders"),
+        "commit": first(facts.Committed, actor=CHECKOUT),
+        "published": first(facts.Enqueued),
+        "crash": first(facts.Crashed),
+        "first-ack": first(facts.Acked),
+        "restart": first(facts.Restarted),
+        "published-again": nth(2, facts.Enqueued),
+    },
 )
 
 SCENARIOS = [
