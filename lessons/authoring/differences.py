@@ -38,7 +38,13 @@ def _find_changes(run: Run, previous: Run) -> list[int]:
     if first_new:  # A crash or dead letter may be the same in both runs, but the ending makes no sense without it.
         causes = {step.number for step in (*run.end.steps(facts.Crashed), *run.end.steps(facts.DeadLettered))}
         changed = sorted({*changed, *(causes & evidence)})
-    return [number for number in changed if number == first_new or (number > first_new and number in important)]
+    shown = [number for number in changed if number == first_new or (number > first_new and number in important)]
+    if shown and isinstance(run.at(shown[0]).fact, facts.ServiceChanged):
+        # An outage that only got longer has no new captions. Show that calls were still failing before it ended.
+        failure = run.at(shown[0]).latest(facts.CallFailed)
+        if failure and failure.number in changed:
+            shown.insert(0, failure.number)
+    return shown
 
 
 def _find_new_outage(run: Run, previous: Run) -> int | None:
