@@ -65,7 +65,7 @@ def test_a_cell_of_the_crash_table_plays_its_run_and_is_marked(client, soup):
         stream_url = page.select_one("[id^=stream-]")["hx-sse:connect"]
         assert "408 points" in client.get(f"{stream_url}&pace=0").text
         assert [link.text for link in page.select("[data-testid=crash-table] [aria-current]")] == ["twice"]
-        assert page.select_one("[data-testid=selected-design]").text.startswith("Outbox.")
+        assert page.select_one("[data-testid=selected-design]").text.startswith("Selected design: Outbox.")
 
 
 def test_a_long_outage_streams_to_its_dead_letter(client):
