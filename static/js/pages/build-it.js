@@ -4,9 +4,8 @@ import { setUpChecker } from "../build-it/checker.js";
 import { navigateInPlace } from "../build-it/navigation.js";
 import { byId, openView, showView } from "../build-it/panels.js";
 import { setUpReview } from "../build-it/review.js";
+import { saveSolved } from "../lib/saving.js";
 import { useStageBundle } from "../python/client.js";
-
-const SAVE_TIMEOUT_MS = 3_000;
 
 let saves = Promise.resolve();
 
@@ -18,10 +17,8 @@ function savePass(page) {
   const chips = page.querySelector("nav").querySelectorAll("[data-solved-url]");
   for (const chip of [...chips].reverse()) {
     chip.classList.add("passed");
-    const post = () =>
-      fetch(chip.dataset.solvedUrl, { method: "POST", keepalive: true, signal: AbortSignal.timeout(SAVE_TIMEOUT_MS) });
-    // One at a time, because a new learner gets their cookie from the first response. Saving is optional.
-    saves = saves.then(post).catch(() => {});
+    // One at a time, because a new learner gets their cookie from the first response.
+    saves = saves.then(() => saveSolved(chip.dataset.solvedUrl));
   }
 }
 

@@ -1,5 +1,6 @@
 // The exercise page: checks the learner's code in the browser and reports solved exercises to the server.
 
+import { saveSolved } from "../lib/saving.js";
 import { fetchOk } from "../python/download.js";
 import { Workbench } from "../python/workbench.js";
 
@@ -15,11 +16,6 @@ async function downloadTests() {
   } catch (error) {
     throw new Error(`Couldn't download the tests (${error.message}). Check your connection and try again.`);
   }
-}
-
-function reportSolved() {
-  // Saving progress is optional, so a failure shouldn't interrupt the learner.
-  fetch(root.dataset.solvedUrl, { method: "POST" }).catch(() => {});
 }
 
 /** Fill the `<pre>` in a section, or hide the section if there is no text. */
@@ -70,7 +66,7 @@ function showResult({ verdict, error, output }) {
   byId("test-count").textContent = verdict.test_count;
   byId("solved-badge").hidden = false;
   byId("explanation").open = true;
-  reportSolved();
+  saveSolved(root.dataset.solvedUrl);
   return `All ${verdict.test_count} tests passed.`;
 }
 
@@ -87,4 +83,4 @@ if (root.dataset.checker) {
 }
 
 // An exercise without code is graded by the server, which marks the page as solved.
-if ("solved" in root.dataset) reportSolved();
+if ("solved" in root.dataset) saveSolved(root.dataset.solvedUrl);

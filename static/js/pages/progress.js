@@ -1,7 +1,8 @@
 // Saves the learner's place in a chapter, and marks the chapter as read when they reach its end.
 // The page works the same if saving fails.
 
-const TIMEOUT_MS = 3_000;
+import { postProgress } from "../lib/saving.js";
+
 const MAX_QUERY_LENGTH = 4_000;
 
 const form = document.querySelector("form[data-place]");
@@ -23,22 +24,11 @@ export function saveProgress() {
   lastRequest = request;
   // Requests go out one at a time, because a new learner gets their cookie from the first response.
   pending = pending
-    .then(() => post(url, body))
+    .then(() => postProgress(url, body))
     .catch(() => {
       if (lastRequest === request) lastRequest = null;
     });
   return pending;
-}
-
-async function post(url, body) {
-  const response = await fetch(url, {
-    method: "POST",
-    body,
-    headers: { Accept: "application/json" },
-    signal: AbortSignal.timeout(TIMEOUT_MS),
-    keepalive: true, // The last request is sent while the page unloads.
-  });
-  if (!response.ok || !(await response.json()).saved) throw new Error("Progress was not saved");
 }
 
 function update() {
