@@ -51,9 +51,7 @@ def run() -> Iterator[Comparison]:
         browser = playwright.chromium.launch(executable_path=find_chromium(), args=["--disable-gpu"])
 
         # A server that has been up for a while has compiled its templates and compressed its files.
-        for path in (CHAPTER_URL, PUZZLE_URL, "/build"):
-            with visit(browser, app_port, path) as page:
-                page.wait_for_load_state("networkidle")
+        measure_app(browser, app_port, app_port)
 
         subject = []
         baseline = []
