@@ -297,6 +297,7 @@ def run_every_check(module):
         check(module)
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("defense", DEFENSES)
 def test_the_checks_fail_without(defense, change_shop):
     changed = change_shop(*DEFENSES[defense])
@@ -306,5 +307,6 @@ def test_the_checks_fail_without(defense, change_shop):
         run_every_check(changed)
 
 
+@pytest.mark.integration
 def test_the_checks_pass_on_a_copy_with_a_harmless_change(change_shop):
     run_every_check(change_shop("shop.py", "-charge", "-payment"))
