@@ -9,6 +9,7 @@ import pytest
 
 from lessons.build_it.rounds import ROUNDS
 from lessons.catalog.excerpts import read_source
+from lessons.take_home_postgres import shop
 from tests.chaos import FAULTS, make_orders, run_chaos
 from tests.shop_on_postgres import TAKE_HOME, broken_promises
 
@@ -122,6 +123,14 @@ def test_right_design_keeps_every_promise(postgres, until_reached, source, order
         seen.update(faults)
 
     until_reached(draw, seen, FAULTS)
+
+
+@pytest.mark.slow
+def test_an_event_with_a_long_retry_delay_is_not_mistaken_for_a_stuck_one(postgres, monkeypatch):
+    # The delay after an eighth failure is 128 seconds.
+    monkeypatch.setattr(shop, "SCHEMA", shop.SCHEMA + "ALTER TABLE outbox ALTER failures SET DEFAULT 7;")
+    _, broken = run(postgres, TAKE_HOME, 40)
+    assert broken == {}
 
 
 @pytest.mark.slow
