@@ -1,5 +1,6 @@
 """Validation of query strings and forms. Every invalid field is reported, not only the first."""
 
+import re
 from collections.abc import Collection, Mapping
 from difflib import get_close_matches
 from typing import Any
@@ -15,6 +16,8 @@ STRICT_PATH_ENDINGS = (".json", ".txt", "/stream")
 MIN_TYPO_LENGTH = 3
 LONG_NAME_LENGTH = 8
 MIN_TYPO_SIMILARITY = 0.8  # On difflib's scale, from 0 to 1. Any lower, and "page" would be a typo of "pace".
+# Newsletters identify a reader with a name such as `subscriber_id`, which resembles our `subscriber` setting.
+NEWSLETTER_FIELD = re.compile(r"\w+_subscriber|subscriber_?id")
 
 
 def ignore_unrelated_fields(known: Collection[str]) -> None:
@@ -32,8 +35,8 @@ def _is_typo(name: str, known: Collection[str]) -> bool:
     name = name.lower().removesuffix("_ms")  # A setting has this suffix in Python, but not in a URL.
     if len(name) < MIN_TYPO_LENGTH:
         return name in known
-    if name.endswith("_id"):  # A newsletter's `subscriber_id` isn't a typo of `subscriber`.
-        known = [field for field in known if field.endswith("_id")]
+    if NEWSLETTER_FIELD.fullmatch(name):
+        return False
     # Short names often resemble each other by chance, so their first letters must match too.
     candidates = [field for field in known if field[0] == name[0] or len(name) >= LONG_NAME_LENGTH]
     has_swapped_letters = sorted(name) in map(sorted, candidates)  # difflib gives "setp" a low score.

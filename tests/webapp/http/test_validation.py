@@ -92,5 +92,6 @@ def test_json_text_and_streams_reject_any_unknown_field(client, page, endpoint):
     assert client.get(f"{page}/{endpoint}?ref=x").status_code == 400
 
 
-def test_a_newsletters_subscriber_id_is_not_a_typo(client):
-    assert client.get("/fan-out?subscriber_id=1", follow_redirects=True).status_code == 200
+@pytest.mark.parametrize("field", ["subscriber_id", "subscriberId", "ml_subscriber", "ck_subscriber_id"])
+def test_a_newsletters_name_for_its_reader_is_not_a_typo_of_subscriber(client, field):
+    assert client.get(f"/fan-out?{field}=1", follow_redirects=True).status_code == 200
