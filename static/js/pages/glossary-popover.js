@@ -1,6 +1,7 @@
 // Shows a glossary term's definition in place, so that the reader doesn't have to leave the chapter.
 
 import { announce } from "../lib/announcer.js";
+import { showStatus, UNREACHABLE } from "../lib/status.js";
 
 const MARGIN = 8;
 const popover = Object.assign(document.createElement("aside"), { className: "definition card", popover: "auto" });
@@ -13,6 +14,7 @@ let glossary;
 async function findEntry(link) {
   if (!glossary) {
     const response = await fetch(link.pathname);
+    if (!response.ok) throw new Error(response.statusText);
     glossary = new DOMParser().parseFromString(await response.text(), "text/html");
   }
   return glossary.getElementById(link.hash.slice(1));
@@ -39,6 +41,6 @@ document.addEventListener("click", async (event) => {
   try {
     show(link, await findEntry(link));
   } catch {
-    location.assign(link.href);
+    showStatus(UNREACHABLE);
   }
 });
