@@ -54,12 +54,15 @@ def open_page(browser: Browser, server: Server) -> Iterator[Callable[..., Page]]
     """Return a function that opens a path as a new visitor.
 
     The test fails if the page logs an error or a warning, unless the message contains one of the strings in `errors`.
+    Pass `intercept=True` if the test adds a route. Interception turns off the HTTP cache.
     Other keyword arguments, such as `viewport` and `color_scheme`, go to Playwright's `new_context`.
     """
     contexts = []
     unexpected: list[str] = []
 
-    def open_page(path: str, *, js: bool = True, errors: tuple[str, ...] = (), **options: Any) -> Page:
+    def open_page(
+        path: str, *, js: bool = True, errors: tuple[str, ...] = (), intercept: bool = False, **options: Any
+    ) -> Page:
         def record(message: str) -> None:
             if not any(expected in message for expected in errors):
                 unexpected.append(message)
@@ -70,6 +73,10 @@ def open_page(browser: Browser, server: Server) -> Iterator[Callable[..., Page]]
         context.set_default_timeout(TIMEOUT_MS)
         context.on("console", lambda message: record(message.text) if message.type in ("error", "warning") else None)
         context.on("weberror", lambda event: record(str(event.error)))
+        if intercept:
+            # Interception starts with the first route, so a loaded page's next request can miss that route.
+            # A route that matches nothing keeps interception on from the start.
+            context.route("**/never-requested", lambda route: route.abort())
         page = context.new_page()
         page.goto(path)
         return page

@@ -11,9 +11,9 @@ from lessons.catalog import contents
 WINDOWS = pytest.mark.parametrize("viewport", [DESKTOP, PHONE], ids=["laptop", "phone"])
 
 
-def open_scene(open_page, path, id, viewport):
+def open_scene(open_page, path, id, viewport, **options):
     """Scroll to a scene, which on a phone still has its still frame. Return the page and the scene."""
-    page = open_page(f"{path}#{id}", viewport=viewport)
+    page = open_page(f"{path}#{id}", viewport=viewport, **options)
     scene = page.locator(f".scene[data-scene={id}]")
     if viewport is DESKTOP:
         expect(scene.get_by_test_id("stage")).to_have_attribute("data-scene", id)
@@ -62,7 +62,7 @@ def test_scrolling_to_another_scene_drops_the_presses_that_were_waiting(open_pag
 
 
 def test_an_answer_that_arrives_late_leaves_the_stage_with_the_reader(open_page):
-    page, scene = open_scene(open_page, "/fan-out", "two-updates", DESKTOP)
+    page, scene = open_scene(open_page, "/fan-out", "two-updates", DESKTOP, intercept=True)
     held = []
     page.route("**/questions/*", lambda route: held.append(route))
     scene.get_by_role("button").first.click()

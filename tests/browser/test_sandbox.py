@@ -148,7 +148,7 @@ def test_hostile_code_sends_no_request_and_reaches_no_storage_even_if_the_server
     ids=["download", "worker", "newer WebAssembly"],
 )
 def test_page_says_why_python_cannot_start(open_page, pattern, response, state, message):
-    page = open_page("/healthz", errors=("",))
+    page = open_page("/healthz", errors=("",), intercept=True)
     page.context.route(pattern, lambda route: route.fulfill(**response))
     page.goto(EXERCISE_URL)
 
@@ -157,7 +157,7 @@ def test_page_says_why_python_cannot_start(open_page, pattern, response, state, 
 
 
 def test_stalled_download_blocked_frame_and_slow_start_are_told_apart(open_page):
-    page = open_page("/healthz", errors=("",))
+    page = open_page("/healthz", errors=("",), intercept=True)
     status = page.locator("p[data-status]")
     page.clock.install()
 
