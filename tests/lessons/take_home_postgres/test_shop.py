@@ -348,6 +348,24 @@ def test_worker_carries_on_after_a_lock_timeout(db, connect):
     assert "LockNotAvailable" in column(db, "SELECT last_error FROM jobs WHERE NOT dead")[0]
 
 
+@pytest.mark.parametrize("condition", ["deadlock_detected", "query_canceled", "serialization_failure"])
+def test_worker_retries_a_job_after_contention_in_the_database(db, condition):
+    def fail_once(job):
+        if job.attempts == 1:
+            db.execute(f"DO $$ BEGIN RAISE {condition}; END $$")
+
+    fulfillment = shop.Fulfillment(db, Provider(), Provider())
+    fulfillment.subscribe("stock", fail_once)
+    fulfillment.queues["stock"].enqueue("order-paid", ORDER)
+
+    assert fulfillment.workers["stock"].run_once()
+    assert condition in column(db, "SELECT last_error FROM jobs WHERE NOT dead")[0]
+
+    db.execute("UPDATE jobs SET run_at = now()")
+    assert fulfillment.workers["stock"].run_once()
+    assert column(db, "SELECT id FROM jobs") == []
+
+
 @NEVER_AWAITED
 def test_worker_with_an_async_mailer_raises_and_does_not_ack(db, queue):
     queue.enqueue("order-paid", ORDER)
