@@ -1,90 +1,151 @@
 """A local stand-in for Stripe's PaymentIntents API and for a warehouse.
 
-It follows https://docs.stripe.com/api/idempotent_requests and
-https://docs.stripe.com/payments/without-card-authentication.
+It follows https://docs.stripe.com/api/idempotent_requests, and what Stripe's SDK says about `PaymentIntent`, its
+`confirm` method and their parameters.
 """
 
 import json
-from http.server import BaseHTTPRequestHandler, HTTPServer
+from collections import defaultdict
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from threading import Lock
 from urllib.parse import parse_qsl
 
 LOST_RESPONSE = "lost response"
+CONFIRMATION_LIMIT = 10  # Stripe's own limit varies.
 
 
-class ProviderServer(HTTPServer):
+class ProviderServer(ThreadingHTTPServer):
     """Acts once for each idempotency key, and on every request without one.
 
-    Each POST takes the next of `faults`: a status to return without acting, LOST_RESPONSE to act and hang up, or
-    a function to call between acting and responding.
+    `faults` has a list for each endpoint: "create", "confirm", "retrieve" and "parcels". A request takes the next
+    item: a status to return without acting, LOST_RESPONSE to act and hang up, or a function to call between acting
+    and responding.
     """
 
     def __init__(self):
         super().__init__(("127.0.0.1", 0), RequestHandler)
         self.url = f"http://127.0.0.1:{self.server_port}"
-        self.faults = []
+        self.faults = defaultdict(list)
+        self.intents = {}
         self.charges = []  # (order ID, amount)
         self.parcels = []  # order IDs
+        self._cards = {"pm_card_visa": "good"}
+        self._confirmations = defaultdict(int)
         self._first_requests = {}
+        self._lock = Lock()
 
-    def act_once(self, path, key, body):
-        """Return the response's status and JSON."""
-        if key is None or key not in self._first_requests:
-            act = {"/v1/payment_intents": self._charge, "/parcels": self._pick}[path]
-            self._first_requests[key] = (body, act(body))
-        first_body, response = self._first_requests[key]
-        if body != first_body:
-            return 400, {"error": {"type": "idempotency_error"}}
+    def create_payment_method(self, card):
+        """Return a new ID, as a payment form does on every submit. `_attempt_payment` lists the kinds of card."""
+        with self._lock:
+            id = f"pm_{len(self._cards)}"
+            self._cards[id] = card
+        return id
+
+    def act_once(self, key, request, act):
+        """Return a response's status and JSON. A repeated key gets its first response, however stale that is."""
+        with self._lock:
+            if key is None or key not in self._first_requests:
+                self._first_requests[key] = (request, act())
+            first_request, response = self._first_requests[key]
+        if request != first_request:
+            return error(400, "idempotency_error", "The key was first used with other parameters.")
         return response
 
-    def _charge(self, body):
-        form = dict(parse_qsl(body))
-        if form.get("confirm") != "true":
-            return payment("requires_confirmation")
-        match form["payment_method"]:
-            case "pm_card_visa" | "pm_card_mastercard":
-                self.charges.append((int(form["metadata[order_id]"]), int(form["amount"])))
-                return payment("succeeded")
-            case "pm_server_error":  # Stripe saves a 500 like any other result, and it may have charged.
-                self.charges.append((int(form["metadata[order_id]"]), int(form["amount"])))
-                return 500, {"error": {"type": "api_error"}}
-            case "pm_declined":
-                return 402, {"error": {"type": "card_error", "code": "card_declined"}}
-            case "pm_needs_authentication" if form.get("error_on_requires_action") == "true":
-                return 402, {"error": {"type": "card_error", "code": "authentication_required"}}
-            case "pm_needs_authentication":
-                return payment("requires_action")
-            case "pm_processing":
-                return payment("processing")
-        return 400, {"error": {"type": "invalid_request_error", "param": "payment_method"}}
+    def create(self, form):
+        confirms = form.get("confirm") == "true"
+        if "error_on_requires_action" in form and not confirms:
+            return error(400, "invalid_request_error", "error_on_requires_action needs confirm=true.")
+        id = f"pi_{len(self.intents)}"
+        self.intents[id] = {
+            "id": id,
+            "object": "payment_intent",
+            "amount": int(form["amount"]),
+            "metadata": {name: form.get(f"metadata[{name}]") for name in ("shop", "order_id")},
+            "status": "requires_payment_method",
+        }
+        return self.confirm(id, form) if confirms else self.retrieve(id)
 
-    def _pick(self, body):
-        self.parcels.append(json.loads(body)["order_id"])
+    def retrieve(self, id):
+        return 200, dict(self.intents[id])
+
+    def confirm(self, id, form):
+        intent = self.intents[id]
+        if form["payment_method"] not in self._cards:
+            message = f"No such PaymentMethod: '{form['payment_method']}'"
+            return error(400, "invalid_request_error", message, code="resource_missing", param="payment_method")
+        if intent["status"] in ("succeeded", "processing", "canceled"):
+            message = f"You cannot confirm this PaymentIntent because it has a status of {intent['status']}."
+            return error(400, "invalid_request_error", message, code="payment_intent_unexpected_state")
+        self._confirmations[id] += 1
+        return self._attempt_payment(intent, form)
+
+    def _attempt_payment(self, intent, form):
+        match self._cards[form["payment_method"]]:
+            case "good":
+                self.charge(intent)
+            case "500 after charge":
+                self.charge(intent)
+                return error(500, "api_error", "An unknown error occurred.")
+            case "500 before charge":
+                return error(500, "api_error", "An unknown error occurred.")
+            case "declined":
+                return self._decline(intent, code="card_declined", decline_code="do_not_honor")
+            case "needs authentication" if form.get("error_on_requires_action") == "true":
+                return self._decline(intent, code="authentication_required")
+            case "needs authentication":
+                intent["status"] = "requires_action"
+            case "processing":
+                intent["status"] = "processing"
+        return self.retrieve(intent["id"])
+
+    def _decline(self, intent, **codes):
+        can_try_again = self._confirmations[intent["id"]] < CONFIRMATION_LIMIT
+        intent["status"] = "requires_payment_method" if can_try_again else "canceled"
+        return error(402, "card_error", "Your card was declined.", **codes)
+
+    def charge(self, intent):
+        intent["status"] = "succeeded"
+        self.charges.append((int(intent["metadata"]["order_id"]), intent["amount"]))
+
+    def pick(self, order):
+        self.parcels.append(order["order_id"])
         return 201, {}
 
 
-def payment(status):
-    return 200, {"id": "pi_1", "object": "payment_intent", "status": status}
+def error(status, type, message, **details):
+    return status, {"error": {"type": type, "message": message, **details}}
 
 
 class RequestHandler(BaseHTTPRequestHandler):
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"])).decode()
-        fault = self.server.faults.pop(0) if self.server.faults else None
+        form = dict(parse_qsl(body))
+        match self.path.strip("/").split("/"):
+            case ["v1", "payment_intents"]:
+                self.serve("create", body, lambda: self.server.create(form))
+            case ["v1", "payment_intents", id, "confirm"]:
+                self.serve("confirm", body, lambda: self.server.confirm(id, form))
+            case ["parcels"]:
+                self.serve("parcels", body, lambda: self.server.pick(json.loads(body)))
+
+    def do_GET(self):
+        match self.path.strip("/").split("/"):
+            case ["v1", "payment_intents", id]:
+                self.serve("retrieve", "", lambda: self.server.retrieve(id))
+            case _:  # such as the sign-in page that a redirect leads to
+                self.respond(200, {})
+
+    def serve(self, endpoint, body, act):
+        faults = self.server.faults[endpoint]
+        fault = faults.pop(0) if faults else None
         if isinstance(fault, int):
-            self.respond(fault, {"error": {"type": "api_error", "message": "the reason"}})
+            self.respond(*error(fault, "api_error", "the reason"))
             return
-        response = self.server.act_once(self.path, self.headers["Idempotency-Key"], body)
+        response = self.server.act_once(self.headers["Idempotency-Key"], (self.path, body), act)
         if callable(fault):
             fault()
         if fault != LOST_RESPONSE:
             self.respond(*response)
-
-    def do_GET(self):
-        """Serve any payment method but pm_typo, or the sign-in page that a redirect leads to."""
-        if self.path == "/v1/payment_methods/pm_typo":
-            self.respond(404, {"error": {"type": "invalid_request_error", "code": "resource_missing"}})
-        else:
-            self.respond(200, {})
 
     def respond(self, status, content):
         self.send_response(status)

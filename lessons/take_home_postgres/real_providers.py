@@ -5,7 +5,9 @@ to run it. Only this file needs flask, requests and stripe.
 """
 
 import os
+import re
 import sys
+from dataclasses import dataclass
 
 import psycopg
 import requests
@@ -20,44 +22,52 @@ from .worker import PermanentJobError
 CONTACT_US = "Contact us before you order again."
 
 
-class UnknownCard(Exception):
-    """Stripe has no payment method with this ID."""
-
-
 class PaymentIncomplete(Exception):
     """The payment has neither succeeded nor been declined."""
 
 
+@dataclass
 class StripeCard:
-    """A customer's card. `payment_method` is its ID from Stripe.js: "pm_..."."""
+    """The card that one click on Pay brings."""
 
-    def __init__(self, client: stripe.StripeClient, payment_method: str) -> None:
-        self.client = client
-        self.payment_method = payment_method
+    client: stripe.StripeClient
+    shop_name: str
+    payment_method: str  # an ID from Stripe.js, usually a new one for each click
 
     def charge(self, order: Order, idempotency_key: str) -> None:
-        """Charge the card. Raises StripeError, UnknownCard or PaymentIncomplete."""
-        # Stripe repeats a key's first answer, so don't spend the key on a wrong ID.
-        try:
-            self.client.v1.payment_methods.retrieve(self.payment_method)
-        except stripe.InvalidRequestError as error:
-            raise UnknownCard from error
-        payment = self.client.v1.payment_intents.create(
+        """Charge for the order once. Raises StripeError or PaymentIncomplete."""
+        intents = self.client.v1.payment_intents
+        # This request leaves out the card, so every click gets the same PaymentIntent.
+        # A PaymentIntent makes at most one successful charge.
+        intent = intents.create(
             {
                 "amount": order["total_kobo"],
                 "currency": "ngn",
-                "payment_method": self.payment_method,
                 "allowed_payment_method_types": ["card"],
-                "confirm": True,
-                # Decline a card that needs 3-D Secure. Otherwise, every repeat of this
-                # key would get "requires_action", even after the customer had paid.
-                "error_on_requires_action": True,
-                "metadata": {"order_id": str(order["order_id"])},
+                "metadata": {
+                    "shop": self.shop_name,
+                    "order_id": str(order["order_id"]),
+                },
             },
-            {"idempotency_key": idempotency_key},
+            # Keys belong to the Stripe account, which other shops may share.
+            {"idempotency_key": f"{self.shop_name}:{idempotency_key}"},
         )
-        if payment.status != "succeeded":  # the SDK doesn't raise an error for this
-            raise PaymentIncomplete(f"{payment.id} has the status {payment.status}")
+        try:
+            intent = intents.confirm(
+                intent.id,
+                {
+                    "payment_method": self.payment_method,
+                    "error_on_requires_action": True,  # decline if it needs 3-D Secure
+                },
+            )
+        except stripe.StripeError:
+            # This click or another one may have paid anyway. The status from `create`
+            # can't tell us, because a repeated key gets its first response again.
+            intent = intents.retrieve(intent.id)
+            if intent.status not in ("succeeded", "processing"):
+                raise
+        if intent.status != "succeeded":  # the SDK doesn't raise an error for this
+            raise PaymentIncomplete(f"{intent.id} has the status {intent.status}")
 
 
 class HttpWarehouse:
@@ -100,16 +110,16 @@ def load_order(order_id: int) -> Order:
 def checkout(order_id: int) -> tuple[dict[str, str], int]:
     """Handle a click on Pay. The body is JSON: {"payment_method": "pm_..."}.
 
-    Offer a new order only after a 402. After another error, this click or an earlier
-    one may have charged the card, so a new order ID could charge it twice. Repeating
-    the order is safe, but Stripe replays even a 500, so the last resort is a person.
-    "Unpaid orders" in README.md says what they do.
+    After an error, let the customer retry the same order, with any card. Don't offer a
+    new order, because this one may have been charged. If retries fail too, follow
+    "Unpaid orders" in README.md.
     """
     if not request.is_json:
         return {"error": "Set Content-Type to application/json."}, 415
     match request.get_json(silent=True):
         case {"payment_method": str(id)} if id.startswith("pm_") and id.isascii():
-            card = StripeCard(current_app.extensions["stripe"], id)
+            client = current_app.extensions["stripe"]
+            card = StripeCard(client, current_app.config["SHOP_NAME"], id)
         case _:
             return {"error": "Send JSON whose payment_method starts with pm_."}, 400
 
@@ -117,13 +127,10 @@ def checkout(order_id: int) -> tuple[dict[str, str], int]:
         # Each request connects, so checkout recovers as soon as the database does.
         with connect(current_app.config["DATABASE_URL"]) as db:
             pay(db, card, load_order(order_id))
-    except UnknownCard:
-        return {"error": "Stripe doesn't know this payment_method. Correct it."}, 400
-    except stripe.CardError:  # Stripe will give this key the same answer again
-        return {"error": "The card was declined. Start a new order."}, 402
-    except stripe.IdempotencyError:
-        advice = "If it was declined, start a new order. Otherwise, contact us."
-        return {"error": f"This order was tried with another card. {advice}"}, 409
+    except stripe.CardError as error:
+        code = getattr(error.error, "decline_code", None) or error.code
+        current_app.logger.warning("Order %d declined (%s): %s", order_id, code, error)
+        return {"error": "The card was declined. Try another card."}, 402
     except InvalidOrder:
         current_app.logger.exception("Order %d is invalid", order_id)
         return {"error": f"This order has changed or is invalid. {CONTACT_US}"}, 409
@@ -131,8 +138,11 @@ def checkout(order_id: int) -> tuple[dict[str, str], int]:
         stripe.AuthenticationError,
         stripe.PermissionError,
         stripe.InvalidRequestError,
-    ):
+        stripe.IdempotencyError,
+    ) as error:
         current_app.logger.exception("Stripe refused a request for order %d", order_id)
+        if getattr(error, "param", None) == "payment_method":
+            return {"error": "Stripe can't use this payment_method. Send another."}, 400
         return {"error": f"Stripe refused our request. {CONTACT_US}"}, 500
     except (stripe.StripeError, PaymentIncomplete, psycopg.Error):
         current_app.logger.exception("Order %d may have been charged", order_id)
@@ -143,10 +153,13 @@ def checkout(order_id: int) -> tuple[dict[str, str], int]:
 
 def create_app() -> Flask:
     """Read the settings and build the app. `flask run` calls this at startup."""
-    for name in ("DATABASE_URL", "STRIPE_SECRET_KEY"):
+    for name in ("DATABASE_URL", "SHOP_NAME", "STRIPE_SECRET_KEY"):
         if not os.environ.get(name):
             sys.exit(f"Set {name}, as README.md describes.")
+    if not re.fullmatch(r"[a-z0-9-]{1,64}", os.environ["SHOP_NAME"]):
+        sys.exit("SHOP_NAME may have up to 64 characters: a-z, 0-9 and hyphens.")
     app = Flask(__name__)
+    app.config["SHOP_NAME"] = os.environ["SHOP_NAME"]
     app.config["DATABASE_URL"] = os.environ["DATABASE_URL"]
     app.extensions["stripe"] = stripe.StripeClient(
         os.environ["STRIPE_SECRET_KEY"],

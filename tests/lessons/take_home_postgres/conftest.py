@@ -18,6 +18,7 @@ def providers():
 def provider_env(providers, tmp_path):
     """Return the environment variables that point the real clients at the stand-in."""
     return {
+        "SHOP_NAME": "books",
         "STRIPE_SECRET_KEY": "stand-in",
         "STRIPE_URL": providers.url,
         "XDG_CONFIG_HOME": str(tmp_path),  # Stripe's SDK saves a telemetry ID there.

@@ -1,6 +1,8 @@
 """The example's real clients, against a local server. Nothing ships unpaid, and nothing is charged twice."""
 
 import os
+from concurrent.futures import ThreadPoolExecutor
+from threading import Barrier
 
 import psycopg
 import pytest
@@ -9,33 +11,39 @@ from flask.cli import find_best_app
 
 from lessons.take_home_postgres import example, real_providers, shop
 from lessons.take_home_postgres.database import connect
-from tests.provider_server import LOST_RESPONSE
+from tests.provider_server import CONFIRMATION_LIMIT, LOST_RESPONSE
 
 TOTAL_KOBO = 2_042_500
-CALLS_PER_CLICK = 3
+TRIES_PER_CALL = 3  # The SDK retries twice.
 
 
 @pytest.fixture(autouse=True)
 def _set_up_shop(postgres, provider_env, monkeypatch):
-    url = postgres.create_database()
-    monkeypatch.setenv("DATABASE_URL", url)
+    monkeypatch.setenv("DATABASE_URL", create_shop_database(postgres))
     for name, value in provider_env.items():
         monkeypatch.setenv(name, value)
     monkeypatch.setattr(stripe.HTTPClient, "INITIAL_DELAY", 0)
+
+
+def create_shop_database(postgres):
+    url = postgres.create_database()
     with connect(url) as db:
         db.execute(shop.SCHEMA)
+    return url
 
 
-def post(order_id=1, **body):
-    return find_best_app(real_providers).test_client().post(f"/orders/{order_id}/pay", **body)
+def post(**body):
+    return find_best_app(real_providers).test_client().post("/orders/1/pay", **body)
 
 
-def click_pay(payment_method="pm_card_visa", order_id=1):
-    return post(order_id, json={"payment_method": payment_method}).status_code
+@pytest.fixture
+def click_pay(providers):
+    """Return a function that clicks Pay. Like a real payment form, it sends a new payment method ID every time."""
 
+    def click_pay(card="good"):
+        return post(json={"payment_method": providers.create_payment_method(card)})
 
-def error_after_click(payment_method="pm_card_visa"):
-    return post(json={"payment_method": payment_method}).json["error"]
+    return click_pay
 
 
 def ship(providers):
@@ -55,73 +63,147 @@ def assert_nothing_ships(providers):
     assert providers.parcels == []
 
 
-def assert_one_charge_and_parcel(providers, order_id=1):
+def assert_one_charge_and_parcel(providers):
     assert ship(providers) == (0, 0)
-    assert providers.charges == [(order_id, TOTAL_KOBO)]
-    assert providers.parcels == [order_id]
+    assert providers.charges == [(1, TOTAL_KOBO)]
+    assert providers.parcels == [1]
 
 
-def test_two_clicks_get_one_charge_and_parcel(providers):
-    assert [click_pay(), click_pay()] == [200, 200]
+def interrupt_after_charge(click_pay):
+    """Leave order 1 charged but unpaid, by making the write that follows the charge fail."""
+    with connect(os.environ["DATABASE_URL"]) as db:
+        db.execute("ALTER TABLE outbox ADD CONSTRAINT broken CHECK (false)")
+        assert click_pay().status_code == 503
+        db.execute("ALTER TABLE outbox DROP CONSTRAINT broken")
+
+
+def test_two_clicks_get_one_charge_and_parcel(providers, click_pay):
+    assert click_pay().status_code == 200
+    assert click_pay().status_code == 200
 
     assert_one_charge_and_parcel(providers)
 
 
-@pytest.mark.parametrize("card", ["pm_declined", "pm_needs_authentication"])
-def test_declined_card_ships_nothing_until_a_new_order_is_paid(providers, card):
-    assert [click_pay(card), click_pay(card)] == [402, 402]
+def test_two_clicks_at_once_get_one_charge_and_parcel(providers, click_pay):
+    both_have_reached_stripe = Barrier(2, timeout=15)
+    providers.faults["create"] = [both_have_reached_stripe.wait] * 2
+    with ThreadPoolExecutor() as pool:
+        responses = list(pool.map(click_pay, ["good", "good"]))
+
+    assert [response.status_code for response in responses] == [200, 200]
+    assert not both_have_reached_stripe.broken
+    assert_one_charge_and_parcel(providers)
+
+
+@pytest.mark.parametrize("card", ["good", "declined", "needs authentication"])
+def test_retry_finishes_a_charged_order_whichever_card_it_brings(providers, click_pay, card):
+    interrupt_after_charge(click_pay)
+    assert len(providers.charges) == 1
+
+    assert click_pay(card).status_code == 200
+    assert_one_charge_and_parcel(providers)
+
+
+@pytest.mark.parametrize("card", ["declined", "needs authentication"])
+def test_declined_card_ships_nothing_until_another_card_pays(providers, click_pay, card):
+    assert click_pay(card).status_code == 402
+    assert click_pay(card).json == {"error": "The card was declined. Try another card."}
     assert_nothing_ships(providers)
 
-    assert click_pay(order_id=2) == 200
-    assert_one_charge_and_parcel(providers, order_id=2)
+    assert click_pay().status_code == 200
+    assert_one_charge_and_parcel(providers)
 
 
-def test_unfinished_payment_ships_nothing_and_is_not_reported_as_declined(providers):
-    assert click_pay("pm_processing") == 503
+def test_second_shop_makes_its_own_charge_for_an_identical_order(providers, click_pay, postgres, monkeypatch):
+    assert click_pay().status_code == 200
+    monkeypatch.setenv("DATABASE_URL", create_shop_database(postgres))
+    monkeypatch.setenv("SHOP_NAME", "toys")
 
+    assert click_pay("declined").status_code == 402
     assert_nothing_ships(providers)
+    assert click_pay().status_code == 200
+    assert providers.charges == [(1, TOTAL_KOBO)] * 2
+
+
+def test_unfinished_payment_ships_nothing_and_is_not_reported_as_declined(providers, click_pay):
+    assert click_pay("processing").status_code == 503
+    assert click_pay().status_code == 503
+    assert_nothing_ships(providers)
+
+    [intent] = providers.intents.values()
+    providers.charge(intent)
+
+    assert click_pay().status_code == 200
+    assert_one_charge_and_parcel(providers)
 
 
 @pytest.mark.parametrize("fault", [LOST_RESPONSE, 503, 429, 409])
-def test_click_after_a_failed_call_to_stripe_charges_once(providers, fault):
-    providers.faults = [fault] * (1 if fault == 429 else CALLS_PER_CLICK)  # The SDK doesn't retry a 429.
-    assert click_pay() == 503
+@pytest.mark.parametrize("endpoints", [["create"], ["confirm", "retrieve"]], ids=" and ".join)
+def test_click_after_an_outage_at_stripe_charges_once(providers, click_pay, endpoints, fault):
+    for endpoint in endpoints:
+        providers.faults[endpoint] = [fault] * TRIES_PER_CALL
+    assert click_pay().status_code == 503
     assert_nothing_ships(providers)
 
-    assert click_pay() == 200
+    providers.faults.clear()
+
+    assert click_pay().status_code == 200
     assert_one_charge_and_parcel(providers)
 
 
-def test_another_card_is_not_charged_after_a_lost_response(providers):
-    providers.faults = [LOST_RESPONSE] * CALLS_PER_CLICK
+@pytest.mark.parametrize("fault", [LOST_RESPONSE, 503])
+def test_retry_that_is_interrupted_too_can_be_repeated(providers, click_pay, fault):
+    interrupt_after_charge(click_pay)
+    providers.faults["retrieve"] = [fault] * TRIES_PER_CALL
 
-    assert [click_pay(), click_pay("pm_card_mastercard"), click_pay()] == [503, 409, 200]
+    assert click_pay().status_code == 503
+    assert click_pay().status_code == 200
     assert_one_charge_and_parcel(providers)
 
 
-def test_checkout_recovers_when_the_database_stops_during_a_charge(providers, postgres):
-    providers.faults = [postgres.stop]
-    assert [click_pay(), click_pay()] == [503, 503]
+@pytest.mark.parametrize(("card", "first_status"), [("500 before charge", 503), ("500 after charge", 200)])
+def test_error_that_stripe_replays_does_not_hold_up_the_next_click(providers, click_pay, card, first_status):
+    assert click_pay(card).status_code == first_status
+
+    assert click_pay().status_code == 200
+    assert_one_charge_and_parcel(providers)
+
+
+def test_checkout_recovers_when_the_database_stops_during_a_charge(providers, click_pay, postgres):
+    providers.faults["confirm"] = [postgres.stop]
+    statuses = [click_pay().status_code, click_pay().status_code]
+    postgres.start()
+    assert statuses == [503, 503]
     assert len(providers.charges) == 1
 
-    postgres.start()
+    assert click_pay().status_code == 200
+    assert_one_charge_and_parcel(providers)
 
-    assert click_pay() == 200
+
+def test_operator_finds_and_finishes_a_charged_order_as_the_readme_says(providers, click_pay):
+    interrupt_after_charge(click_pay)
+    [intent] = providers.intents.values()
+    assert intent["metadata"] == {"shop": "books", "order_id": "1"}
+    assert intent["status"] == "succeeded"
+
+    with connect(os.environ["DATABASE_URL"]) as db:
+        shop.record_payment(db, {"order_id": 1})
+
     assert_one_charge_and_parcel(providers)
 
 
 @pytest.mark.parametrize("fault", [LOST_RESPONSE, 503, 429, 401, 302])
-def test_parcel_is_retried_until_the_warehouse_confirms_it(providers, fault):
+def test_parcel_is_retried_until_the_warehouse_confirms_it(providers, click_pay, fault):
     click_pay()
-    providers.faults = [fault]
+    providers.faults["parcels"] = [fault]
 
     assert ship(providers) == (1, 0)
     assert_one_charge_and_parcel(providers)
 
 
-def test_parcel_ships_once_when_the_database_stops_before_the_ack(providers, postgres):
+def test_parcel_ships_once_when_the_database_stops_before_the_ack(providers, click_pay, postgres):
     click_pay()
-    providers.faults = [postgres.stop]
+    providers.faults["parcels"] = [postgres.stop]
     with pytest.raises(psycopg.OperationalError):
         ship(providers)
 
@@ -130,9 +212,9 @@ def test_parcel_ships_once_when_the_database_stops_before_the_ack(providers, pos
     assert_one_charge_and_parcel(providers)
 
 
-def test_order_that_the_warehouse_rejects_is_dead_lettered_at_once(providers):
+def test_order_that_the_warehouse_rejects_is_dead_lettered_at_once(providers, click_pay):
     click_pay()
-    providers.faults = [422]
+    providers.faults["parcels"] = [422]
 
     assert ship(providers) == (0, 1)
     with connect(os.environ["DATABASE_URL"]) as db:
@@ -148,54 +230,79 @@ def test_bad_payment_method_gets_an_error_that_names_the_field(body):
     assert "payment_method" in response.json["error"]
 
 
-def test_changed_order_is_refused(providers, monkeypatch):
+def test_changed_order_is_refused(providers, click_pay, monkeypatch):
     click_pay()
     changed = real_providers.load_order(1) | {"total_kobo": 9_000_000}
     monkeypatch.setattr(real_providers, "load_order", lambda order_id: changed)
 
-    assert click_pay() == 409
-    assert "Contact us" in error_after_click()
+    response = click_pay()
+
+    assert response.status_code == 409
+    assert "Contact us" in response.json["error"]
     assert_one_charge_and_parcel(providers)
 
 
-def test_mistyped_payment_method_can_be_corrected(providers):
-    assert [click_pay("pm_typo"), click_pay()] == [400, 200]
+def test_unknown_payment_method_is_logged_and_can_be_corrected(providers, click_pay, caplog):
+    assert post(json={"payment_method": "pm_typo"}).status_code == 400
+    assert "No such PaymentMethod: 'pm_typo'" in caplog.text
 
+    assert click_pay().status_code == 200
     assert_one_charge_and_parcel(providers)
 
 
-def test_another_card_after_a_decline_is_sent_to_a_new_order(providers):
-    click_pay("pm_declined")
-
-    assert "If it was declined, start a new order" in error_after_click()
-    assert click_pay(order_id=2) == 200
-    assert_one_charge_and_parcel(providers, order_id=2)
-
-
-@pytest.mark.parametrize("card", ["pm_server_error", "pm_processing", "pm_unusable"])
-def test_error_that_stripe_replays_leads_to_a_person(card):
+@pytest.mark.parametrize(
+    ("card", "reason"), [("declined", "do_not_honor"), ("needs authentication", "authentication_required")]
+)
+def test_reason_for_a_decline_is_logged(click_pay, caplog, card, reason):
     click_pay(card)
 
-    assert "contact us before you order again" in error_after_click(card).lower()
+    assert reason in caplog.text
+
+
+@pytest.mark.parametrize("status", [400, 401, 402, 403, 404, 409, 429, 500])
+@pytest.mark.parametrize("endpoint", ["create", "confirm"])
+def test_reason_for_any_failed_call_is_logged(providers, click_pay, caplog, endpoint, status):
+    providers.faults[endpoint] = [status] * TRIES_PER_CALL
+
+    assert "error" in click_pay().json
+    assert "the reason" in caplog.text
+    assert_nothing_ships(providers)
+
+
+def test_payment_that_stripe_cancels_after_many_declines_leads_to_a_person(providers, click_pay):
+    for _ in range(CONFIRMATION_LIMIT):
+        click_pay("declined")
+
+    assert "Contact us" in click_pay().json["error"]
+    assert_nothing_ships(providers)
 
 
 @pytest.mark.parametrize("status", [400, 401, 403])
-def test_refused_request_invites_neither_a_retry_nor_a_second_charge(providers, status):
-    providers.faults = [LOST_RESPONSE] * CALLS_PER_CLICK + [status]
-    click_pay()
+def test_refused_request_invites_neither_a_retry_nor_a_second_charge(providers, click_pay, status):
+    interrupt_after_charge(click_pay)
+    providers.faults["create"] = [status]
 
-    assert error_after_click() == "Stripe refused our request. Contact us before you order again."
+    assert click_pay().json["error"] == "Stripe refused our request. Contact us before you order again."
 
 
 @pytest.mark.parametrize("fault", [LOST_RESPONSE, 503, 409])
-def test_brief_fault_at_stripe_needs_no_second_click(providers, fault):
-    providers.faults = [fault]
+@pytest.mark.parametrize("endpoint", ["create", "confirm"])
+def test_brief_fault_at_stripe_needs_no_second_click(providers, click_pay, endpoint, fault):
+    providers.faults[endpoint] = [fault]
 
-    assert click_pay() == 200
+    assert click_pay().status_code == 200
     assert_one_charge_and_parcel(providers)
 
 
-@pytest.mark.parametrize("name", ["DATABASE_URL", "STRIPE_SECRET_KEY"])
+@pytest.mark.parametrize("name", ["Ọjà", "books\n", "x" * 300])
+def test_shop_name_that_cannot_be_part_of_a_key_stops_the_server_from_starting(monkeypatch, name):
+    monkeypatch.setenv("SHOP_NAME", name)
+
+    with pytest.raises(SystemExit, match="SHOP_NAME"):
+        find_best_app(real_providers)
+
+
+@pytest.mark.parametrize("name", ["DATABASE_URL", "SHOP_NAME", "STRIPE_SECRET_KEY"])
 def test_missing_setting_stops_the_server_from_starting(monkeypatch, name):
     monkeypatch.delenv(name)
 
