@@ -23,6 +23,8 @@ PYTHON_TIMEOUT_MS = 120_000  # Compiling Pyodide is slow on a busy machine.
 # These are windows, not screens: a browser's bars take 140 to 180 px of a screen's height.
 DESKTOP = ViewportSize(width=1280, height=585)  # a 1080p laptop at 150% scaling
 LARGE_DESKTOP = ViewportSize(width=1536, height=730)  # the same laptop at 125%
+MONITOR = ViewportSize(width=1920, height=945)
+LARGE_MONITOR = ViewportSize(width=2560, height=1300)
 SIDEWAYS_TABLET = ViewportSize(width=1024, height=698)
 PHONE = ViewportSize(width=390, height=664)  # an iPhone 13
 SMALL_PHONE = ViewportSize(width=360, height=640)
@@ -141,3 +143,18 @@ def delayed_network(page: Page) -> Iterator[None]:
     )
     yield
     page.evaluate("releaseRequests()")
+
+
+def wait_for_scrolling(page: Page) -> None:
+    """Wait until the page has stopped scrolling, and the stage has followed it."""
+    page.evaluate(
+        """async () => {
+          let before;
+          do {
+            before = scrollY;
+            await new Promise(requestAnimationFrame);
+            await new Promise((resolve) => setTimeout(resolve, 150)); // longer than the page's own SETTLE_MS
+          } while (scrollY !== before);
+        }"""
+    )
+    expect(page.locator("#stage[aria-busy]")).to_have_count(0)

@@ -1,7 +1,9 @@
 """A reader who stops between two scenes can tell which text the stage belongs to, and that there is more."""
 
+from itertools import pairwise
+
 import pytest
-from browser_helpers import DESKTOP, LARGE_DESKTOP, delayed_network
+from browser_helpers import DESKTOP, LARGE_DESKTOP, LARGE_MONITOR, MONITOR, delayed_network, wait_for_scrolling
 from playwright.sync_api import expect
 
 from lessons.catalog import contents
@@ -43,6 +45,30 @@ def test_continue_leads_through_every_scene_of_a_chapter(open_page):
             expect(page.get_by_test_id("stage")).to_have_attribute("data-scene", scene.id)
             page.locator(f".scene[data-scene={scene.id}]").get_by_role("link", name="Continue").click()
     expect(page.get_by_role("heading", name="Takeaway")).to_be_in_viewport()
+
+
+@pytest.mark.parametrize(
+    "viewport",
+    [
+        pytest.param(LARGE_MONITOR, id="large monitor"),
+        pytest.param(MONITOR, id="monitor", marks=pytest.mark.slow),
+        pytest.param(DESKTOP, id="laptop", marks=pytest.mark.slow),
+    ],
+)
+@pytest.mark.parametrize("chapter", contents.chapters_with_stage(), ids=lambda chapter: chapter.slug)
+def test_every_continue_lands_on_the_next_section_and_lights_its_scene(open_page, chapter, viewport):
+    page = open_page(chapter.url, viewport=viewport, reduced_motion="reduce")
+    for section, following in pairwise(chapter.sections):
+        if section not in chapter.scenes:
+            continue
+        page.locator(f".scene[data-scene={section.id}] .continue a").click()
+        wait_for_scrolling(page)
+
+        expect(page.locator(f"#{following.id}")).to_be_in_viewport()
+        if following in chapter.scenes:
+            assert lit_scenes(page) == [following.id]
+            expect(page.get_by_test_id("stage")).to_have_attribute("data-scene", following.id)
+            expect(page.get_by_test_id("stage")).to_have_css("filter", "none")
 
 
 def test_only_the_scene_on_the_stage_is_lit_even_while_the_next_one_loads(open_page):
