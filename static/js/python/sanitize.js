@@ -16,7 +16,7 @@ const ATTRIBUTES = words(`
   class colspan hidden href id max min name role scope tabindex title type value
   aria-current aria-disabled aria-hidden aria-label aria-labelledby
   data-announce data-announce-key
-  data-at-step data-box data-lines data-pace data-position data-stage data-status data-step data-testid
+  data-at-step data-box data-lines data-name data-pace data-position data-stage data-status data-step data-testid
   d dur fill height path transform viewBox width x y
 `);
 // Any other class could borrow the look of the site's own parts, or change how the page's scripts treat an element.
