@@ -14,9 +14,13 @@ let pending = Promise.resolve();
 
 /** Save the current place. The promise always resolves; a failed save is retried by the next call. */
 export function saveProgress() {
+  return savePlace(location);
+}
+
+function savePlace({ pathname, search }) {
   if (!form?.isConnected) return pending; // An error page has replaced the chapter.
-  const query = location.search.length > MAX_QUERY_LENGTH ? "" : location.search;
-  const place = location.pathname + query;
+  const query = search.length > MAX_QUERY_LENGTH ? "" : search;
+  const place = pathname + query;
   const url = isFinished ? form.action : form.dataset.place;
   const body = new URLSearchParams({ place });
   const request = `${url} ${body}`;
@@ -53,6 +57,7 @@ if (form) {
   addEventListener("visibilitychange", () => {
     if (document.hidden) saveProgress();
   });
-  document.addEventListener("goal:reached", saveProgress); // The server works out which goals a place reaches.
+  // The server works out which goals a place reaches.
+  document.addEventListener("goal:reached", ({ detail }) => savePlace(detail.url));
   addEventListener("pagehide", saveProgress);
 }

@@ -3,6 +3,7 @@
 import { announce } from "../lib/announcer.js";
 import { go, isInView, isPlaying, LAST_FRAME_MS, revealRun, sideBySide, stage, urlOf, withPace } from "./navigation.js";
 import { lastControl, press } from "./presses.js";
+import { repeatIfOffScreen } from "./results.js";
 
 const puzzle = document.querySelector(".puzzle");
 
@@ -24,7 +25,9 @@ document.addEventListener("stage:change", () => {
   setTimeout(() => {
     if (!returnsToCode || isPlaying()) return;
     returnsToCode = false;
+    const verdict = puzzle.closest(".scene.current")?.querySelector(".goal-feedback p");
     if (puzzle.contains(lastControl()) && isInView(stage())) revealCode();
+    else if (verdict) repeatIfOffScreen(verdict);
   }, LAST_FRAME_MS);
 });
 

@@ -1,0 +1,127 @@
+"""A learner finds out how they did wherever they have scrolled to, and can then go on."""
+
+import pytest
+from browser_helpers import DESKTOP, LARGE_MONITOR, PHONE, wait_for_scrolling
+from playwright.sync_api import expect
+
+from lessons.catalog import contents
+
+
+class HeldScene:
+    """A scene whose runs stay on their first step until the test calls `finish_run`."""
+
+    def __init__(self, open_page, path, id, viewport):
+        self.page = open_page(f"{path}?pace=20#{id}", viewport=viewport)
+        self.scene = self.page.locator(f".scene[data-scene={id}]")
+        self.message = self.page.locator("#status")
+        wait_for_scrolling(self.page)
+        self.page.evaluate(
+            """() => {
+              const send = fetch;
+              const released = new Promise((resolve) => { window.releaseStreams = resolve; });
+              window.fetch = async (url, options) => {
+                if (String(url).includes("/stream")) await released;
+                return send(url, options);
+              };
+            }"""
+        )
+
+    def start_run(self, selector):
+        self.scene.locator(f"{selector}:visible").first.click()
+        wait_for_scrolling(self.page)
+        expect(self.scene.get_by_test_id("play")).to_have_text("Pause")
+
+    def finish_run(self):
+        self.page.evaluate("releaseStreams()")
+
+    def scroll_by(self, distance_px):
+        self.page.mouse.move(5, 300)
+        has_scrolled = f"() => scrollY !== {self.page.evaluate('scrollY')}"
+        self.page.mouse.wheel(0, distance_px)
+        self.page.wait_for_function(has_scrolled)
+        wait_for_scrolling(self.page)
+
+    def press_continue(self):
+        self.scene.get_by_role("link", name="Continue").click()
+
+
+ANSWER = ".question button:has-text('One')"
+CRASH_POINT = "[data-testid=crash-before-ack]"
+
+
+@pytest.mark.parametrize("distance_px", [250, 1200, -1200])
+@pytest.mark.parametrize(
+    ("path", "id", "control", "result"),
+    [
+        ("/redelivery", "slow-jobs", ANSWER, "Not quite."),
+        ("/redelivery", "break-this-worker", CRASH_POINT, "Goal reached."),
+        ("/outbox", "fix-it", ".check a", "crashes"),
+    ],
+    ids=["question", "goal", "puzzle"],
+)
+def test_on_a_phone_a_result_off_the_screen_is_repeated_and_nothing_scrolls(
+    open_page, path, id, control, result, distance_px
+):
+    held = HeldScene(open_page, path, id, PHONE)
+    held.start_run(control)
+    held.scroll_by(distance_px)
+
+    held.finish_run()
+
+    expect(held.message).to_contain_text(result)
+    expect(held.scene.locator(".feedback strong, .goal-feedback strong")).not_to_be_in_viewport()
+
+
+@pytest.mark.parametrize("viewport", [DESKTOP, LARGE_MONITOR], ids=["laptop", "large monitor"])
+def test_continue_during_an_answers_run_gives_the_verdict_and_lands_on_the_next_scene(open_page, viewport):
+    held = HeldScene(open_page, "/redelivery", "slow-jobs", viewport)
+    held.page.evaluate("document.body.style.overflowAnchor = 'none'")  # like Safari
+    held.start_run(ANSWER)
+
+    held.press_continue()
+
+    expect(held.message).to_contain_text("In “Slow jobs”: Not quite.")
+    wait_for_scrolling(held.page)
+    expect(held.page.get_by_test_id("stage")).to_have_attribute("data-scene", "keep-the-lease-alive")
+    expect(held.scene.get_by_test_id("question")).not_to_be_in_viewport()
+
+
+@pytest.mark.parametrize("viewport", [DESKTOP, PHONE], ids=["laptop", "phone"])
+def test_a_goal_is_reached_and_saved_when_the_learner_moves_on_during_its_run(open_page, viewport):
+    held = HeldScene(open_page, "/dead-letters", "you-re-on-call", viewport)
+    for action in ("Fix the template", "Correct the address", "Replay"):
+        held.start_run(f".controls a:has-text('{action}')")
+
+    with held.page.expect_response(lambda response: "step%3Dlast" in (response.request.post_data or "")):
+        if viewport is PHONE:
+            held.scene.locator("+ .scene a.start").click()
+        else:
+            held.press_continue()
+
+    expect(held.message).to_contain_text("Goal reached.")
+    expect(held.scene.get_by_test_id("goal")).to_have_class("reached")
+    expect(held.page.get_by_test_id("stage")).to_have_attribute("data-scene", "which-errors-are-permanent")
+    held.page.reload()
+    expect(held.scene.get_by_test_id("goal")).to_have_class("reached")
+
+
+def test_a_miss_is_reported_when_the_learner_moves_on_during_its_run(open_page):
+    held = HeldScene(open_page, "/redelivery", "break-this-worker", DESKTOP)
+    held.start_run(".crash-listing a.gap")
+
+    held.press_continue()
+
+    expect(held.message).to_contain_text("Not yet.")
+    expect(held.scene.get_by_test_id("goal")).not_to_have_class("reached")
+
+
+def test_the_foot_of_a_chapter_leads_to_the_next_one(open_page):
+    page = open_page("/redelivery")
+    page.keyboard.press("End")
+    onward = page.get_by_role("link", name=f"Next: {contents.chapter('idempotent-consumer').title}").last
+    wait_for_scrolling(page)
+    expect(onward).to_be_in_viewport()
+
+    onward.click()
+
+    page.wait_for_url("**/idempotent-consumer*")
