@@ -4,6 +4,7 @@ It was tested against a local stand-in, and not against Stripe. README.md has th
 to run it. Only this file needs flask, requests and stripe.
 """
 
+import logging
 import os
 import re
 import sys
@@ -20,6 +21,8 @@ from .shop import pay
 from .worker import PermanentJobError
 
 CONTACT_US = "Contact us before you order again."
+
+logger = logging.getLogger(__name__)
 
 
 class PaymentIncomplete(Exception):
@@ -60,7 +63,11 @@ class StripeCard:
                     "error_on_requires_action": True,  # decline if it needs 3-D Secure
                 },
             )
-        except stripe.StripeError:
+        except stripe.StripeError as error:
+            code = getattr(error.error, "decline_code", None) or error.code
+            logger.warning(
+                "Confirming order %d failed (%s): %s", order["order_id"], code, error
+            )
             # This click or another one may have paid anyway. The status from `create`
             # can't tell us, because a repeated key gets its first response again.
             intent = intents.retrieve(intent.id)
@@ -127,12 +134,10 @@ def checkout(order_id: int) -> tuple[dict[str, str], int]:
         # Each request connects, so checkout recovers as soon as the database does.
         with connect(current_app.config["DATABASE_URL"]) as db:
             pay(db, card, load_order(order_id))
-    except stripe.CardError as error:
-        code = getattr(error.error, "decline_code", None) or error.code
-        current_app.logger.warning("Order %d declined (%s): %s", order_id, code, error)
-        return {"error": "The card was declined. Try another card."}, 402
+    except stripe.CardError:
+        return {"error": "The card was declined. Check it, or try another."}, 402
     except InvalidOrder:
-        current_app.logger.exception("Order %d is invalid", order_id)
+        logger.exception("Order %d is invalid", order_id)
         return {"error": f"This order has changed or is invalid. {CONTACT_US}"}, 409
     except (
         stripe.AuthenticationError,
@@ -140,12 +145,12 @@ def checkout(order_id: int) -> tuple[dict[str, str], int]:
         stripe.InvalidRequestError,
         stripe.IdempotencyError,
     ) as error:
-        current_app.logger.exception("Stripe refused a request for order %d", order_id)
+        logger.exception("Stripe refused a request for order %d", order_id)
         if getattr(error, "param", None) == "payment_method":
             return {"error": "Stripe can't use this payment_method. Send another."}, 400
         return {"error": f"Stripe refused our request. {CONTACT_US}"}, 500
     except (stripe.StripeError, PaymentIncomplete, psycopg.Error):
-        current_app.logger.exception("Order %d may have been charged", order_id)
+        logger.exception("Order %d may have been charged", order_id)
         advice = "Retry it once. If that fails, contact us before you order again."
         return {"error": f"The payment isn't confirmed. {advice}"}, 503
     return {"status": "paid"}, 200

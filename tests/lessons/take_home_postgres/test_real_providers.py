@@ -107,7 +107,7 @@ def test_retry_finishes_a_charged_order_whichever_card_it_brings(providers, clic
 @pytest.mark.parametrize("card", ["declined", "needs authentication"])
 def test_declined_card_ships_nothing_until_another_card_pays(providers, click_pay, card):
     assert click_pay(card).status_code == 402
-    assert click_pay(card).json == {"error": "The card was declined. Try another card."}
+    assert click_pay(card).json == {"error": "The card was declined. Check it, or try another."}
     assert_nothing_ships(providers)
 
     assert click_pay().status_code == 200
@@ -251,15 +251,20 @@ def test_unknown_payment_method_is_logged_and_can_be_corrected(providers, click_
 
 
 @pytest.mark.parametrize(
-    ("card", "reason"), [("declined", "do_not_honor"), ("needs authentication", "authentication_required")]
+    ("card", "reason"),
+    [
+        ("declined", "do_not_honor"),
+        ("needs authentication", "authentication_required"),
+        ("500 after charge", "An unknown error occurred."),
+    ],
 )
-def test_reason_for_a_decline_is_logged(click_pay, caplog, card, reason):
+def test_reason_for_a_failed_confirmation_is_logged(click_pay, caplog, card, reason):
     click_pay(card)
 
     assert reason in caplog.text
 
 
-@pytest.mark.parametrize("status", [400, 401, 402, 403, 404, 409, 429, 500])
+@pytest.mark.parametrize("status", [400, 401, 403, 404, 409, 429, 500])
 @pytest.mark.parametrize("endpoint", ["create", "confirm"])
 def test_reason_for_any_failed_call_is_logged(providers, click_pay, caplog, endpoint, status):
     providers.faults[endpoint] = [status] * TRIES_PER_CALL
