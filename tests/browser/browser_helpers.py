@@ -36,7 +36,7 @@ EMBED = ViewportSize(width=720, height=480)
 
 
 class Stage:
-    """The URL and CSS selectors that the Firefox and path prefix journeys use to drive a chapter."""
+    """The URL and CSS selectors that the Firefox, WebKit and path prefix journeys use to drive a chapter."""
 
     URL = "/redelivery"
     NEXT = "[data-testid=forward]"

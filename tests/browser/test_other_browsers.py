@@ -1,0 +1,139 @@
+"""Journeys in Firefox and in WebKitGTK, which has Safari's engine.
+
+They differ from Chromium in layout, in scrolling and in the Content Security Policy of workers.
+"""
+
+import sys
+
+import pytest
+from browser_helpers import DESKTOP, PYTHON_TIMEOUT_MS, TIMEOUT_MS, Stage
+
+from lessons.build_it.rounds import ROUNDS
+from lessons.catalog import excerpts, exercises
+from tests.tiers import require_package
+
+
+@pytest.fixture(params=["firefox", "webkit"])
+def driver(request):
+    require_package("selenium")
+    from webdrivers import start_firefox, start_webkit
+
+    start = start_firefox if request.param == "firefox" else start_webkit
+    with start() as driver:
+        driver.set_window_size(**DESKTOP)
+        yield driver
+
+
+def find(driver, selector, timeout_ms=TIMEOUT_MS):
+    """Wait for an element to appear, and return it."""
+    driver.implicitly_wait(timeout_ms / 1000)
+    return driver.find_element("css selector", selector)
+
+
+def test_learner_steps_crashes_answers_and_solves_an_exercise(driver, server):
+    driver.get(f"{server.url}{Stage.URL}?pace=100")
+    find(driver, Stage.at_step(1))
+    find(driver, Stage.NEXT).click()
+    find(driver, Stage.at_step(2))
+
+    find(driver, Stage.PLAY).click()
+    find(driver, Stage.at_step(10))  # the last step, since the others pass too quickly to be sure of seeing them
+
+    find(driver, Stage.CRASH_POINT).click()
+    find(driver, Stage.GOAL_REACHED)
+
+    find(driver, Stage.QUESTION_OPTION).click()
+    find(driver, Stage.QUESTION_FEEDBACK)
+
+    # Save the solution as a draft, because typing it would trigger the editor's automatic indentation.
+    draft = ("queue-lab:exercise/full-jitter/exercise.py", exercises.exercise("full-jitter").code.solution)
+    driver.execute_script("localStorage.setItem(...arguments)", *draft)
+    driver.get(f"{server.url}/practice/full-jitter")
+    find(driver, ".code-editor")
+    find(driver, "[data-run]").click()
+    find(driver, "[data-outcome], [data-python=failed]", PYTHON_TIMEOUT_MS)
+    assert find(driver, "#passed").is_displayed(), find(driver, "[data-status]").text
+
+
+def test_back_and_reload_return_to_the_readers_place_in_a_narrow_window(driver, server):
+    from selenium.webdriver.support.wait import WebDriverWait
+
+    driver.set_window_size(960, 800)
+    driver.get(f"{server.url}/outbox?ada=alone&step=1")
+    find(driver, Stage.NEXT).click()
+    find(driver, Stage.at_step(2))
+    link = '.main-path p a[href="/reference/outbox.py"]'
+    find(driver, link).click()
+    find(driver, "[data-testid=source]")
+
+    driver.back()
+
+    is_in_view = "const box = arguments[0].getBoundingClientRect(); return box.bottom > 0 && box.top < innerHeight"
+    WebDriverWait(driver, TIMEOUT_MS / 1000).until(lambda _: driver.execute_script(is_in_view, find(driver, link)))
+
+    # WebDriver's own refresh is a hard reload, after which Firefox doesn't restore the scroll position.
+    driver.execute_script("document.body.id = 'old'; location.reload()")
+    find(driver, "body:not(#old)")
+    WebDriverWait(driver, TIMEOUT_MS / 1000).until(
+        lambda _: driver.execute_script("return document.readyState === 'complete'")
+    )
+    WebDriverWait(driver, TIMEOUT_MS / 1000).until(lambda _: driver.execute_script(is_in_view, find(driver, link)))
+
+
+@pytest.mark.slow
+def test_learner_fails_and_then_passes_every_round_of_build_it(driver, server):
+    driver.get(f"{server.url}/healthz")
+    for round in ROUNDS:
+        for version, status in ((round.start, "failed"), (round.solution, "passed")):
+            draft = ("queue-lab:build-it/checkout.py", excerpts.read_source(f"build_it/versions/{version}.py"))
+            driver.execute_script("localStorage.setItem(...arguments)", *draft)
+            driver.get(f"{server.url}/build?round={round.number}")
+            find(driver, ".code-editor")
+            find(driver, "[data-run]").click()
+            find(driver, "[data-outcome], [data-python=failed]", PYTHON_TIMEOUT_MS)
+            assert find(driver, "#result").get_attribute("data-status") == status
+            find(driver, "#stage .diagram svg")
+
+
+def test_a_copied_reference_file_is_the_same_program(driver, server):
+    from selenium.webdriver import ActionChains, Keys
+
+    modifier = Keys.COMMAND if sys.platform == "darwin" else Keys.CONTROL
+    driver.get(f"{server.url}/reference/clock.py")
+    driver.execute_script("getSelection().selectAllChildren(arguments[0])", find(driver, "[data-testid=source]"))
+    ActionChains(driver).key_down(modifier).send_keys("c").key_up(modifier).perform()
+    driver.get("data:text/html,<textarea>")
+    editor = find(driver, "textarea")
+    editor.send_keys(modifier, "v")
+
+    assert editor.get_property("value").strip() == excerpts.read_source("reference/clock.py").strip()
+
+
+def test_presenter_changes_a_setting_of_a_slides_run_and_the_clicker_works_afterward(driver, server):
+    from selenium.webdriver import ActionChains, Keys
+
+    def press(key):
+        ActionChains(driver).send_keys(key).perform()
+
+    driver.get(f"{server.url}/teach/plans/retries/present?screen=3")
+    press("w")
+    driver.switch_to.frame(find(driver, "#detour iframe:not(.loading)"))
+    find(driver, Stage.NEXT).click()
+    find(driver, Stage.at_step(2))
+    press(Keys.PAGE_DOWN)
+    find(driver, Stage.at_step(3))
+
+    find(driver, "#tab-settings").click()
+    outage = find(driver, ".settings [name=outage]")
+    outage.clear()
+    outage.send_keys("45s")
+    find(driver, ".settings [type=submit]").click()
+    find(driver, "#stage:not([aria-busy]) [data-url*='outage=45s']")
+    press(Keys.PAGE_DOWN)
+    find(driver, Stage.at_step(1))
+
+    driver.switch_to.default_content()
+    press("w")
+    find(driver, "#detour[hidden]")
+    press(Keys.PAGE_DOWN)
+    find(driver, ".run[data-step='5']")
