@@ -11,11 +11,11 @@ const SHORTCUTS = ["next", "back", "log", "code", "what-if", "escape"];
 const detour = document.getElementById("detour");
 let frame = null;
 let openedAt = "";
-let steppedRun = ""; // the run that the detour opened with, or that Next or Back last stepped through
+let watchedRun = ""; // the run that the detour opened with, or the last one that has shown more than its ending
 let opener = null;
 let onToggle = () => {};
 
-const isOpen = () => !detour.hidden;
+export const isOpen = () => !detour.hidden;
 const currentPlace = () => document.getElementById("class-screen").dataset.place;
 
 /** Return whether a shortcut is meant for the detour. On a blank projector, Next and Back only unblank it. */
@@ -66,14 +66,18 @@ function setUpFrame() {
   }
   page.body.classList.add("in-detour");
   frame.classList.remove("loading");
-  steppedRun = identifyRun(page);
+  watchedRun = identifyRun(page);
+  page.addEventListener("stage:change", () => {
+    // A run that is driven by hand is always at its last step, but the class has seen each action.
+    if (page.querySelector("#step-forward:not([aria-disabled]), #stage[data-session]")) watchedRun = identifyRun(page);
+  });
   listenForKeys(page, handleShortcut);
   keepKeysForClicker(page);
   page.addEventListener("click", openComparedRun);
   page.addEventListener("click", resetToSlide, { capture: true });
   // Run and "Try to break it" jump to the ending even if nothing has changed.
   page.addEventListener("click", ({ target }) => {
-    if (target.closest(".settings [type=submit], .puzzle a")) steppedRun = "";
+    if (target.closest(".settings [type=submit], .puzzle a")) watchedRun = "";
   });
 }
 
@@ -125,22 +129,18 @@ function identifyRun(page) {
 }
 
 // Stepping past either end of the run returns to the slide, so that a clicker always has a way back.
-// A changed run opens at its ending, so it starts over first.
+// A changed run that has shown only its ending starts over first.
 function step(id) {
   const page = frame.contentDocument;
-  if (!page?.querySelector(".in-detour")) {
-    close();
-    return;
-  }
-  const run = identifyRun(page);
+  if (!page?.querySelector(".in-detour")) return; // The run is still loading.
   const canStep = page.querySelector(`#${id}:not([aria-disabled]), #stage[aria-busy]`);
   if (canStep) page.getElementById(id).click();
-  else if (run !== steppedRun) rewind(page);
+  else if (identifyRun(page) !== watchedRun) rewind(page);
   else close();
-  steppedRun = run;
 }
 
 function rewind(page) {
+  watchedRun = identifyRun(page); // If the request fails, the next press must still return to the slide.
   const slider = page.getElementById("seek");
   slider.value = slider.min;
   slider.form.requestSubmit();
@@ -200,6 +200,7 @@ export function shareDetours(channel) {
     if (data.type === "shortcut") handleShortcut(data.shortcut);
   });
   addEventListener("pagehide", close);
+  onToggle(); // This window may be replacing one that crashed during a detour.
 }
 
 /** Control the projector's detours from the speaker window, and listen for its keys. See `showDetours`. */
@@ -207,8 +208,12 @@ export function controlDetours(channel, afterPresses) {
   function start() {
     const run = findRun();
     const hasProjector = !document.getElementById("projector-open").hidden;
-    if (!hasProjector) showStatus("Open the projector window first. If it's on another computer, press W there.");
-    else if (run) channel.postMessage({ type: "open", run });
+    if (!hasProjector) {
+      showStatus("Open the projector window first. If it's on another computer, press W there.");
+    } else if (run) {
+      channel.postMessage({ type: "open", run });
+      setOpen(true); // Otherwise, a press that came before the reply would move the class.
+    }
   }
   // This doesn't wait for a reply, so that it also works if the projector window has crashed.
   function end() {
@@ -217,7 +222,8 @@ export function controlDetours(channel, afterPresses) {
   }
   function forward(shortcut) {
     if (!takesShortcut(shortcut)) return false;
-    channel.postMessage({ type: "shortcut", shortcut });
+    if (shortcut === "what-if" || shortcut === "escape") end();
+    else channel.postMessage({ type: "shortcut", shortcut });
     return true;
   }
   channel.addEventListener("message", ({ data }) => {
