@@ -115,15 +115,21 @@ def test_presenter_changes_a_setting_of_a_slides_run_and_the_clicker_works_after
     def press(key):
         ActionChains(driver).send_keys(key).perform()
 
+    driver.set_window_size(1280, 800)  # Less the browser's own bars, this is about a 720p projector.
     driver.get(f"{server.url}/teach/plans/retries/present?screen=3")
     press("w")
-    driver.switch_to.frame(find(driver, "#detour iframe:not(.loading)"))
+    frame = find(driver, "#detour iframe:not(.loading)")
+    bar_top = find(driver, ".detour-bar").rect["y"]
+    driver.switch_to.frame(frame)
     find(driver, Stage.NEXT).click()
     find(driver, Stage.at_step(2))
     press(Keys.PAGE_DOWN)
     find(driver, Stage.at_step(3))
 
-    find(driver, "#tab-settings").click()
+    tab = find(driver, "#tab-settings")
+    # WebKitWebDriver's click can succeed on a tab that the detour's bar covers.
+    assert driver.execute_script("return arguments[0].getBoundingClientRect().bottom", tab) <= bar_top
+    tab.click()
     outage = find(driver, ".settings [name=outage]")
     outage.clear()
     outage.send_keys("45s")

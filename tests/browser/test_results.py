@@ -59,7 +59,7 @@ CRASH_POINT = "[data-testid=crash-before-ack]"
     ],
     ids=["question", "goal", "puzzle"],
 )
-def test_on_a_phone_a_result_off_the_screen_is_repeated_and_nothing_scrolls(
+def test_on_a_phone_a_result_off_the_screen_is_repeated_and_not_scrolled_to(
     open_page, path, id, control, result, distance_px
 ):
     held = HeldScene(open_page, path, id, PHONE)

@@ -44,7 +44,7 @@ class SlowNetwork:
 @pytest.mark.parametrize(
     ("path", "control", "query"),
     [
-        ("/redelivery?view=present&step=1", "#step-forward", "step=(?!1&)"),
+        ("/redelivery?view=present&step=1", "#step-forward", "step=2&"),
         ("/retries?view=present&tab=settings", ".settings [type=submit]", "step="),
         ("/outbox", "#break-checkout", "scene=break-checkout"),
     ],
