@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from browser_helpers import delayed_network
+from browser_helpers import PHONE, delayed_network
 from playwright.sync_api import expect
 
 
@@ -71,6 +71,7 @@ def test_one_copy_of_a_request_can_fail_while_the_other_succeeds(open_page, fail
     page.keyboard.press("PageDown")
 
     network.fail(failed)
+    expect(page.locator("#status")).to_contain_text("Can't reach the server")
     network.answer(answered)
 
     expect(page.locator("#step-number")).to_have_text("2")
@@ -89,7 +90,7 @@ def test_pressing_every_second_for_half_a_minute_resends_a_request_only_three_ti
 
 
 def test_pressing_again_does_not_restart_the_run_that_has_just_arrived(open_page):
-    page = open_page("/outbox/fix-it?scene=fix-it")
+    page = open_page("/outbox?pace=400#fix-it", viewport=PHONE)
     network = SlowNetwork(page)
     for _ in range(3):
         page.get_by_role("link", name="Try to break it").dispatch_event("click")

@@ -69,3 +69,18 @@ def test_the_diagram_and_charts_are_readable_in_small_windows(open_page):
     for window in (SIDEWAYS_TABLET, SMALL_PHONE):
         page.set_viewport_size(window)
         assert too_small(page) == [], window
+
+
+def test_pressing_run_again_keeps_the_answer_to_the_first_press(open_page):
+    page = open_page("/playground?jobs=1", intercept=True)
+    held = []
+    page.route("**/playground?*", lambda route: held.append(route))
+    page.locator("#setting-duration").fill("45s")
+    with page.expect_request("**/playground?*"):
+        page.keyboard.press("Enter")
+    expect(page.locator("#run-progress:not([hidden])")).to_be_attached()
+    page.keyboard.press("Enter")
+
+    held[0].continue_()
+
+    expect(page.get_by_test_id("outcome")).to_have_attribute("data-status", "bad")
