@@ -4,8 +4,7 @@
 // feedback above it, and all of that would move the controls under the learner's finger.
 
 import { codeAboveStage, currentScene, slot, textOf } from "./current-scene.js";
-import { isInView, revealRun, sideBySide } from "./navigation.js";
-import { topOf, visibleTop } from "./results.js";
+import { isInView, revealRun, sideBySide, topOf, visibleTop } from "./navigation.js";
 
 /** Where the learner last acted: the scene, and whether it was on its picture or in its text. */
 let touched = { scene: currentScene(), isOnPicture: true };

@@ -1,11 +1,9 @@
 // A result that the learner can't see is repeated in a status message, so that the page needn't scroll to it.
 
 import { showStatus } from "../lib/status.js";
+import { topOf, visibleTop } from "./navigation.js";
 
 const FIRST_LINE_PX = 32; // The first line says whether the learner was right.
-
-export const topOf = (element) => element.getBoundingClientRect().top;
-export const visibleTop = () => Math.max(0, document.querySelector("header.site").getBoundingClientRect().bottom);
 
 /** Repeat a result's text if its first line is off the screen. The caller announces it to screen readers. */
 export function repeatIfOffScreen(result) {

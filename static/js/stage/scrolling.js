@@ -2,9 +2,8 @@
 
 import { codeAboveStage, currentScene, enter, scenes, slot, textOf, wantedScene, wantScene } from "./current-scene.js";
 import { revealFeedback } from "./goals.js";
-import { isInteractive, isInView, revealTabs, sideBySide, stage, withPace } from "./navigation.js";
+import { isInteractive, isInView, revealTabs, sideBySide, stage, topOf, withPace } from "./navigation.js";
 import { lastControl } from "./presses.js";
-import { topOf } from "./results.js";
 
 const READING_LINE = 0.45; // as a fraction of the window's height
 const PAGE_SCROLL = 0.8; // how far Page Down moves, as a fraction of the window's height
