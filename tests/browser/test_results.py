@@ -1,7 +1,7 @@
 """A learner finds out how they did wherever they have scrolled to, and can then go on."""
 
 import pytest
-from browser_helpers import DESKTOP, LARGE_MONITOR, PHONE, wait_for_scrolling
+from browser_helpers import DESKTOP, LARGE_MONITOR, PHONE, delayed_network, wait_for_scrolling
 from playwright.sync_api import expect
 
 from lessons.catalog import contents
@@ -113,6 +113,32 @@ def test_a_miss_is_reported_when_the_learner_moves_on_during_its_run(open_page):
 
     expect(held.message).to_contain_text("Not yet.")
     expect(held.scene.get_by_test_id("goal")).not_to_have_class("reached")
+
+
+@pytest.mark.parametrize("has_run_ended", [False, True])
+def test_a_phone_reports_a_puzzles_verdict_when_the_learner_starts_the_next_scene(open_page, has_run_ended):
+    held = HeldScene(open_page, "/outbox", "fix-it", PHONE)
+    held.start_run(".check a")
+    held.scroll_by(250)
+    if has_run_ended:
+        held.finish_run()
+        expect(held.scene.get_by_test_id("play")).to_have_text("Play again")
+
+    held.scene.locator("+ .scene a.start").click()
+
+    expect(held.message).to_contain_text("crashes")
+
+
+def test_a_late_verdict_does_not_undo_scrolling_after_continue(open_page):
+    held = HeldScene(open_page, "/redelivery", "slow-jobs", DESKTOP)
+    held.start_run(ANSWER)
+    with delayed_network(held.page):
+        held.press_continue()
+        held.page.locator("#takeaway").evaluate("heading => heading.scrollIntoView()")  # like the scrollbar
+
+    expect(held.message).to_contain_text("Not quite.")
+    wait_for_scrolling(held.page)
+    expect(held.page.locator("#keep-the-lease-alive")).not_to_be_in_viewport()
 
 
 def test_the_foot_of_a_chapter_leads_to_the_next_one(open_page):

@@ -3,9 +3,10 @@
 import { announce } from "../lib/announcer.js";
 import { go, isInView, isPlaying, LAST_FRAME_MS, revealRun, sideBySide, stage, urlOf, withPace } from "./navigation.js";
 import { lastControl, press } from "./presses.js";
-import { repeatIfOffScreen } from "./results.js";
+import { repeatIfOffScreen, reportFromScene } from "./results.js";
 
 const puzzle = document.querySelector(".puzzle");
+const scene = puzzle.closest(".scene");
 
 function revealVerdict() {
   puzzle.parentElement.querySelector(".goal-feedback").scrollIntoView({ block: "nearest" });
@@ -21,13 +22,20 @@ function revealCode() {
 let returnsToCode = false;
 
 document.addEventListener("stage:change", () => {
-  if (!returnsToCode || isPlaying()) return;
+  const verdict = scene.querySelector(".goal-feedback p");
+  if (!verdict) returnsToCode = false; // The learner is already editing the code.
+  if (!returnsToCode) return;
+  if (!scene.contains(stage())) {
+    returnsToCode = false;
+    reportFromScene(scene, verdict);
+    return;
+  }
+  if (isPlaying()) return;
   setTimeout(() => {
     if (!returnsToCode || isPlaying()) return;
     returnsToCode = false;
-    const verdict = puzzle.closest(".scene.current")?.querySelector(".goal-feedback p");
     if (puzzle.contains(lastControl()) && isInView(stage())) revealCode();
-    else if (verdict) repeatIfOffScreen(verdict);
+    else repeatIfOffScreen(verdict);
   }, LAST_FRAME_MS);
 });
 

@@ -64,8 +64,8 @@ function markReached(feedback, url) {
 
 /** Report how an attempt ends, for a learner who left its scene while it was playing. */
 export async function finishAttempt(scene) {
-  if (!scene.querySelector(".goals")) return;
-  if (sideBySide.matches && scene.querySelector(".puzzle")) return; // Its verdict was beside the run from the start.
+  // A puzzle already has its verdict, which fix-it.js reports.
+  if (!scene.querySelector(".goals") || scene.querySelector(".puzzle")) return;
   const url = new URL(scene.dataset.opens);
   url.searchParams.set("step", "last");
   // If the request fails, the scene stays where the learner left it, and they can play the rest.

@@ -86,6 +86,7 @@ function scrollToPassage(passage) {
 
 /** If Continue has just led to a scene, scroll to it again. Call this when the text above that scene has grown. */
 export function resumeContinue() {
+  if (topOf(wantedScene) < 0) return; // The reader has gone further with the scrollbar, which `lastControl` can't see.
   const previous = wantedScene.previousElementSibling;
   if (previous?.querySelector(".continue")?.contains(lastControl())) scrollToPassage(wantedScene);
 }
