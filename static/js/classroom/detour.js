@@ -132,7 +132,10 @@ function identifyRun(page) {
 // A changed run that has shown only its ending starts over first.
 function step(id) {
   const page = frame.contentDocument;
-  if (!page?.querySelector(".in-detour")) return; // The run is still loading.
+  if (!page?.querySelector(".in-detour")) {
+    if (id === STEPS.back) close(); // While the run loads, Next does nothing.
+    return;
+  }
   const canStep = page.querySelector(`#${id}:not([aria-disabled]), #stage[aria-busy]`);
   if (canStep) page.getElementById(id).click();
   else if (identifyRun(page) !== watchedRun) rewind(page);
@@ -200,7 +203,9 @@ export function shareDetours(channel) {
     if (data.type === "shortcut") handleShortcut(data.shortcut);
   });
   addEventListener("pagehide", close);
-  onToggle(); // This window may be replacing one that crashed during a detour.
+  // This window may be replacing one that crashed during a detour. If the other one is alive, it has the last word.
+  onToggle();
+  channel.postMessage({ type: "ask" });
 }
 
 /** Control the projector's detours from the speaker window, and listen for its keys. See `showDetours`. */
