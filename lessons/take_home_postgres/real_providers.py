@@ -31,7 +31,7 @@ class PaymentIncomplete(Exception):
 
 @dataclass
 class StripeCard:
-    """The card that one click on Pay brings."""
+    """The card submitted with one click on Pay."""
 
     client: stripe.StripeClient
     shop_name: str
