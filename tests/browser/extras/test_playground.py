@@ -74,9 +74,9 @@ def test_the_diagram_and_charts_are_readable_in_small_windows(open_page):
 def test_pressing_run_again_keeps_the_answer_to_the_first_press(open_page):
     page = open_page("/playground?jobs=1", intercept=True)
     held = []
-    page.route("**/playground?*", lambda route: held.append(route))
+    page.route("**/playground/apply?*", lambda route: held.append(route))
     page.locator("#setting-duration").fill("45s")
-    with page.expect_request("**/playground?*"):
+    with page.expect_request("**/playground/apply?*"):
         page.keyboard.press("Enter")
     expect(page.locator("#run-progress:not([hidden])")).to_be_attached()
     page.keyboard.press("Enter")
