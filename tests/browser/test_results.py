@@ -129,6 +129,15 @@ def test_a_phone_reports_a_puzzles_verdict_when_the_learner_starts_the_next_scen
     expect(held.message).to_contain_text("crashes")
 
 
+def test_a_phone_reports_a_puzzles_verdict_when_the_learner_moves_on_before_it_loads(open_page):
+    held = HeldScene(open_page, "/outbox", "fix-it", PHONE)
+    with delayed_network(held.page):
+        held.scene.get_by_role("link", name="Try to break it").click()
+        held.scene.locator("+ .scene a.start").click()
+
+    expect(held.message).to_contain_text("In “Fix it”: Checkout crashes")
+
+
 def test_a_late_verdict_does_not_undo_scrolling_after_continue(open_page):
     held = HeldScene(open_page, "/redelivery", "slow-jobs", DESKTOP)
     held.start_run(ANSWER)

@@ -18,22 +18,22 @@ function revealCode() {
 }
 
 // A narrow screen has no room for both the code and its run. It shows the run, and then returns to the code, unless
-// the learner has done something else in the meantime.
-let returnsToCode = false;
+// the learner has done something else in the meantime. In that case, a message gives the verdict.
+let owesVerdict = false;
 
 document.addEventListener("stage:change", () => {
   const verdict = scene.querySelector(".goal-feedback p");
-  if (!verdict) returnsToCode = false; // The learner is already editing the code.
-  if (!returnsToCode) return;
+  if (!verdict) owesVerdict = false; // The learner is already editing the code.
+  if (!owesVerdict) return;
   if (!scene.contains(stage())) {
-    returnsToCode = false;
+    owesVerdict = false;
     reportFromScene(scene, verdict);
     return;
   }
   if (isPlaying()) return;
   setTimeout(() => {
-    if (!returnsToCode || isPlaying()) return;
-    returnsToCode = false;
+    if (!owesVerdict || isPlaying()) return;
+    owesVerdict = false;
     if (puzzle.contains(lastControl()) && isInView(stage())) revealCode();
     else repeatIfOffScreen(verdict);
   }, LAST_FRAME_MS);
@@ -49,9 +49,12 @@ async function follow(link) {
   // The update may have replaced the link. Don't take the focus back from a reader who has moved on.
   if (hadFocus && document.activeElement === document.body) document.getElementById(id)?.focus();
   if (plays) {
-    if (lastControl()?.id !== id) return;
-    returnsToCode = !sideBySide.matches && isPlaying();
-    if (returnsToCode) revealRun();
+    if (lastControl()?.id !== id) {
+      owesVerdict = !sideBySide.matches; // The learner moved on while this loaded, and still needs the verdict.
+      return;
+    }
+    owesVerdict = !sideBySide.matches && isPlaying();
+    if (owesVerdict) revealRun();
     else if (isCheck) revealCode();
     else revealVerdict();
     return;
