@@ -133,7 +133,7 @@ function identifyRun(page) {
 function step(id) {
   const page = frame.contentDocument;
   if (!page?.querySelector(".in-detour")) {
-    if (id === STEPS.back) close(); // While the run loads, Next does nothing.
+    if (id === STEPS.back) close(); // While the run loads, Back returns to the slide and Next does nothing.
     return;
   }
   const canStep = page.querySelector(`#${id}:not([aria-disabled]), #stage[aria-busy]`);
@@ -203,7 +203,8 @@ export function shareDetours(channel) {
     if (data.type === "shortcut") handleShortcut(data.shortcut);
   });
   addEventListener("pagehide", close);
-  // This window may be replacing one that crashed during a detour. If the other one is alive, it has the last word.
+  // This window may be replacing one that crashed during a detour.
+  // If another projector window is still open, its reply restores the speaker's state.
   onToggle();
   channel.postMessage({ type: "ask" });
 }
