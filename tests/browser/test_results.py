@@ -138,6 +138,17 @@ def test_a_phone_reports_a_puzzles_verdict_when_the_learner_moves_on_before_it_l
     expect(held.message).to_contain_text("In “Fix it”: Checkout crashes")
 
 
+@pytest.mark.parametrize("control", ["#play", "+ .scene a.start"], ids=["pause", "next scene"])
+def test_on_a_phone_a_message_leaves_the_caption_readable(open_page, control):
+    held = HeldScene(open_page, "/redelivery", "slow-jobs", PHONE)
+    held.start_run(ANSWER)
+    held.scene.locator(control).click()
+
+    expect(held.message).to_contain_text("Not quite.")
+    caption = held.page.get_by_test_id("caption").bounding_box()
+    assert held.message.bounding_box()["y"] >= caption["y"] + caption["height"]
+
+
 def test_a_late_verdict_does_not_undo_scrolling_after_continue(open_page):
     held = HeldScene(open_page, "/redelivery", "slow-jobs", DESKTOP)
     held.start_run(ANSWER)
