@@ -12,6 +12,9 @@ from lessons.build_it.rounds import ROUNDS
 from lessons.catalog import excerpts, exercises
 from tests.tiers import require_package
 
+# The last round of Build it tries over 2,000 schedules, which can take minutes in WebKit on a busy machine.
+CHECK_TIMEOUT_MS = 600_000
+
 
 @pytest.fixture(params=["firefox", "webkit"])
 def driver(request):
@@ -82,6 +85,10 @@ def test_back_and_reload_return_to_the_readers_place_in_a_narrow_window(driver, 
 
 @pytest.mark.slow
 def test_learner_fails_and_then_passes_every_round_of_build_it(driver, server):
+    from selenium.webdriver.support.wait import WebDriverWait
+
+    # One long `find` won't do, because Selenium gives up on a request to Firefox after two minutes.
+    wait = WebDriverWait(driver, CHECK_TIMEOUT_MS / 1000)
     driver.get(f"{server.url}/healthz")
     for round in ROUNDS:
         for version, status in ((round.start, "failed"), (round.solution, "passed")):
@@ -90,7 +97,10 @@ def test_learner_fails_and_then_passes_every_round_of_build_it(driver, server):
             driver.get(f"{server.url}/build?round={round.number}")
             find(driver, ".code-editor")
             find(driver, "[data-run]").click()
-            find(driver, "[data-outcome], [data-python=failed]", PYTHON_TIMEOUT_MS)
+            wait.until(
+                lambda _: find(driver, "[data-outcome], [data-python=failed]"),
+                f"The check of {version}.py didn't finish in round {round.number}.",
+            )
             assert find(driver, "#result").get_attribute("data-status") == status
             find(driver, "#stage .diagram svg")
 
