@@ -60,7 +60,9 @@ class ProviderServer(ThreadingHTTPServer):
             "id": id,
             "object": "payment_intent",
             "amount": int(form["amount"]),
-            "metadata": {name: form.get(f"metadata[{name}]") for name in ("shop", "order_id")},
+            "currency": form["currency"],
+            "allowed_payment_method_types": list(nested(form, "allowed_payment_method_types").values()),
+            "metadata": nested(form, "metadata"),
             "status": "requires_payment_method",
         }
         return self.confirm(id, form) if confirms else self.retrieve(id)
@@ -110,6 +112,12 @@ class ProviderServer(ThreadingHTTPServer):
     def pick(self, order):
         self.parcels.append(order["order_id"])
         return 201, {}
+
+
+def nested(form, name):
+    """Return the fields that a form has as `name[key]`, by key."""
+    prefix = f"{name}["
+    return {field[len(prefix) : -1]: value for field, value in form.items() if field.startswith(prefix)}
 
 
 def error(status, type, message, **details):

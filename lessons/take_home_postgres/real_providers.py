@@ -50,6 +50,9 @@ class StripeCard:
                 "metadata": {
                     "shop": self.shop_name,
                     "order_id": str(order["order_id"]),
+                    # Stripe refuses a repeated key with other parameters, so another
+                    # customer who gets this order ID can't use this payment.
+                    "customer_id": str(order["customer_id"]),
                 },
             },
             # Keys belong to the Stripe account, which other shops may share.
@@ -163,6 +166,9 @@ def create_app() -> Flask:
             sys.exit(f"Set {name}, as README.md describes.")
     if not re.fullmatch(r"[a-z0-9-]{1,64}", os.environ["SHOP_NAME"]):
         sys.exit("SHOP_NAME may have up to 64 characters: a-z, 0-9 and hyphens.")
+    if not re.fullmatch(r"[\w-]+", os.environ["STRIPE_SECRET_KEY"], re.ASCII):
+        # An invalid header would fail every request, and the error would log the key.
+        sys.exit("STRIPE_SECRET_KEY must be only the key, with no spaces or newline.")
     app = Flask(__name__)
     app.config["SHOP_NAME"] = os.environ["SHOP_NAME"]
     app.config["DATABASE_URL"] = os.environ["DATABASE_URL"]

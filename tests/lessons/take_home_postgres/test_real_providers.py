@@ -84,6 +84,14 @@ def test_two_clicks_get_one_charge_and_parcel(providers, click_pay):
     assert_one_charge_and_parcel(providers)
 
 
+def test_payment_is_in_naira_and_by_card_only(providers, click_pay):
+    click_pay()
+
+    [intent] = providers.intents.values()
+    assert intent["currency"] == "ngn"
+    assert intent["allowed_payment_method_types"] == ["card"]
+
+
 def test_two_clicks_at_once_get_one_charge_and_parcel(providers, click_pay):
     both_have_reached_stripe = Barrier(2, timeout=15)
     providers.faults["create"] = [both_have_reached_stripe.wait] * 2
@@ -123,6 +131,31 @@ def test_second_shop_makes_its_own_charge_for_an_identical_order(providers, clic
     assert_nothing_ships(providers)
     assert click_pay().status_code == 200
     assert providers.charges == [(1, TOTAL_KOBO)] * 2
+
+
+@pytest.mark.parametrize("card", ["good", "declined"])
+def test_after_a_restore_a_payment_does_not_count_for_another_customers_order(
+    providers, click_pay, postgres, monkeypatch, card
+):
+    assert click_pay().status_code == 200
+    monkeypatch.setenv("DATABASE_URL", create_shop_database(postgres))  # like a backup from before that order
+    new_order = real_providers.load_order(1) | {"customer_id": 8}
+    monkeypatch.setattr(real_providers, "load_order", lambda order_id: new_order)
+
+    assert "Contact us" in click_pay(card).json["error"]
+    assert_nothing_ships(providers)
+    assert len(providers.charges) == 1
+
+
+def test_order_that_is_deleted_during_its_charge_is_logged_and_not_reported_as_paid(providers, click_pay, caplog):
+    with connect(os.environ["DATABASE_URL"]) as db:
+        providers.faults["confirm"] = [lambda: db.execute("DELETE FROM orders")]
+        response = click_pay()
+
+    assert response.status_code == 409
+    assert "Contact us" in response.json["error"]
+    assert "order 1 was charged" in caplog.text
+    assert_nothing_ships(providers)
 
 
 def test_unfinished_payment_ships_nothing_and_is_not_reported_as_declined(providers, click_pay):
@@ -183,7 +216,7 @@ def test_checkout_recovers_when_the_database_stops_during_a_charge(providers, cl
 def test_operator_finds_and_finishes_a_charged_order_as_the_readme_says(providers, click_pay):
     interrupt_after_charge(click_pay)
     [intent] = providers.intents.values()
-    assert intent["metadata"] == {"shop": "books", "order_id": "1"}
+    assert intent["metadata"] == {"shop": "books", "order_id": "1", "customer_id": "7"}
     assert intent["status"] == "succeeded"
 
     with connect(os.environ["DATABASE_URL"]) as db:
@@ -305,6 +338,15 @@ def test_shop_name_that_cannot_be_part_of_a_key_stops_the_server_from_starting(m
 
     with pytest.raises(SystemExit, match="SHOP_NAME"):
         find_best_app(real_providers)
+
+
+@pytest.mark.parametrize("key", ["sk_test_hush\n", "sk_test_hush\r", " sk_test_hush", "“sk_test_hush”"])
+def test_malformed_secret_key_stops_the_server_from_starting_and_is_not_printed(monkeypatch, key):
+    monkeypatch.setenv("STRIPE_SECRET_KEY", key)
+
+    with pytest.raises(SystemExit, match="STRIPE_SECRET_KEY") as stopped:
+        find_best_app(real_providers)
+    assert "hush" not in str(stopped.value)
 
 
 @pytest.mark.parametrize("name", ["DATABASE_URL", "SHOP_NAME", "STRIPE_SECRET_KEY"])
