@@ -10,8 +10,8 @@ from lessons.catalog import contents
 class HeldScene:
     """A scene whose runs stay on their first step until the test calls `finish_run`."""
 
-    def __init__(self, open_page, path, id, viewport):
-        self.page = open_page(f"{path}?pace=20#{id}", viewport=viewport)
+    def __init__(self, open_page, path, id, viewport, **options):
+        self.page = open_page(f"{path}?pace=20#{id}", viewport=viewport, **options)
         self.scene = self.page.locator(f".scene[data-scene={id}]")
         self.message = self.page.locator("#status")
         wait_for_scrolling(self.page)
@@ -69,7 +69,72 @@ def test_on_a_phone_a_result_off_the_screen_is_repeated_and_not_scrolled_to(
     held.finish_run()
 
     expect(held.message).to_contain_text(result)
+    expect(held.message).to_contain_text(f"In “{held.scene.locator('h2').first.text_content().strip()}”:")
     expect(held.scene.locator(".feedback strong, .goal-feedback strong")).not_to_be_in_viewport()
+
+
+@pytest.mark.parametrize(
+    ("viewport", "id", "control", "reading"),
+    [
+        (PHONE, "slow-jobs", ANSWER, "#keep-the-lease-alive"),
+        (PHONE, "break-this-worker", CRASH_POINT, "#slow-jobs"),
+        (DESKTOP, "slow-jobs", ANSWER, "#keep-the-lease-alive"),
+        (DESKTOP, "slow-jobs", ANSWER, "#takeaway"),
+    ],
+    ids=["phone, question", "phone, goal", "laptop, next scene", "laptop, further on"],
+)
+@pytest.mark.parametrize("anchoring", ["auto", "none"], ids=["anchoring", "like Safari"])
+def test_a_late_result_does_not_move_the_text_being_read(open_page, viewport, id, control, reading, anchoring):
+    held = HeldScene(open_page, "/redelivery", id, viewport)
+    held.page.evaluate("value => { document.body.style.overflowAnchor = value; }", anchoring)
+    held.start_run(control)
+    heading = held.page.locator(reading)
+    with delayed_network(held.page):
+        held.page.mouse.wheel(0, 1)  # so that the click is no longer the learner's last input
+        heading.evaluate("heading => scrollBy(0, heading.getBoundingClientRect().top - 110)")
+        held.page.wait_for_timeout(300)  # longer than the page's own SETTLE_MS
+        top = heading.bounding_box()["y"]
+    held.finish_run()
+
+    expect(held.message).to_contain_text("In “")
+    assert heading.bounding_box()["y"] == pytest.approx(top, abs=2)
+
+
+@pytest.mark.parametrize("late_request", ["**/retries?*play=1*", "**/questions/*"], ids=["run", "answer"])
+def test_a_slow_question_neither_hides_nor_hurries_the_verdict_of_the_next_one(open_page, late_request):
+    held = HeldScene(open_page, "/retries", "wait-then-retry", DESKTOP, intercept=True)
+    late = []
+    held.page.route(late_request, lambda route: late.append(route), times=1)
+    with held.page.expect_request(late_request):
+        held.scene.locator(".question button").first.click()
+    held.press_continue()
+    wait_for_scrolling(held.page)
+    held.scene = held.page.locator(".scene[data-scene=when-many-jobs-fail-together]")
+    held.start_run(".question button")
+
+    late[0].continue_()
+
+    expect(held.message).to_contain_text("In “Wait, then retry”:")
+    expect(held.scene.get_by_test_id("feedback")).to_be_hidden()
+    held.finish_run()
+    expect(held.scene.get_by_test_id("feedback")).to_be_visible()
+
+
+def test_on_a_phone_a_verdict_does_not_pull_the_learner_back_from_the_next_question(open_page):
+    held = HeldScene(open_page, "/retries", "wait-then-retry", PHONE)
+    held.start_run(".question button")
+    # A phone rests on a run's last frame before it scrolls to the verdict. Answer the next question in that time.
+    held.scene.locator(".verdict").evaluate(
+        """(verdict) => {
+          const option = document.querySelector("[data-scene=when-many-jobs-fail-together] .question button");
+          new MutationObserver(() => option.click()).observe(verdict, { attributeFilter: ["hidden"] });
+        }"""
+    )
+
+    held.scene.get_by_role("link", name="skip to the answer").dispatch_event("click")
+
+    expect(held.message).to_contain_text("In “Wait, then retry”:")
+    expect(held.scene.get_by_test_id("feedback")).not_to_be_in_viewport()
 
 
 @pytest.mark.parametrize("viewport", [DESKTOP, LARGE_MONITOR], ids=["laptop", "large monitor"])

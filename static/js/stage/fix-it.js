@@ -35,7 +35,7 @@ document.addEventListener("stage:change", () => {
     if (!owesVerdict || isPlaying()) return;
     owesVerdict = false;
     if (puzzle.contains(lastControl()) && isInView(stage())) revealCode();
-    else repeatIfOffScreen(verdict);
+    else repeatIfOffScreen(scene, verdict);
   }, LAST_FRAME_MS);
 });
 

@@ -34,7 +34,7 @@ function showFeedback() {
   if (isBesideText || hasFoundCrash) revealFeedback();
   showStatus("", { quiet: true }); // Remove the message about the previous attempt.
   // After a press in a puzzle, fix-it.js takes the learner to the verdict.
-  if (feedback && !lastControl()?.closest(".puzzle")) repeatIfOffScreen(feedback);
+  if (feedback && !lastControl()?.closest(".puzzle")) repeatIfOffScreen(currentScene(), feedback);
 }
 
 /** Announce and show any feedback that a change of the stage has brought, unless the change is `quiet`. */

@@ -2,14 +2,14 @@
 
 import { announce } from "../lib/announcer.js";
 import { currentScene, slot, textOf, wantedScene } from "./current-scene.js";
-import { holdTouched, scrollToRun } from "./hold-still.js";
+import { holdPlace, scrollToRun } from "./hold-still.js";
 import { go, isInView, isPlaying, LAST_FRAME_MS, sideBySide, withPace } from "./navigation.js";
 import { lastControl } from "./presses.js";
 import { repeatIfOffScreen, reportFromScene } from "./results.js";
 import { resumeContinue } from "./scrolling.js";
 
-/** The element that stands in for a question's verdict while the run that answers it is playing, if any. */
-let waiting = null;
+/** The elements that stand in for questions' verdicts while the runs that answer them are playing. */
+const waiting = new Set();
 
 /** Bring the current scene's question into view, scrolling as little as possible so that the next scene stays out. */
 export function revealQuestion() {
@@ -30,42 +30,45 @@ document.addEventListener("click", ({ target }) => {
   if (summary) go(withPace(summary.dataset.skipsTo), { source: summary });
 });
 
-/** Return whether the learner has done nothing else since they answered a question, or skipped to its answer. */
-const hasJustAnswered = () => Boolean(lastControl()?.closest(".options, .waiting"));
+/** Return whether the learner has done nothing else since they answered a scene's question, or skipped to its answer. */
+const hasJustAnswered = (scene) => scene === wantedScene && Boolean(lastControl()?.closest(".options, .waiting"));
 
 document.addEventListener("htmx:after:swap", async () => {
   const answer = document.querySelector(".question [data-plays]");
   if (!answer) return;
+  const scene = answer.closest(".scene");
   const url = withPace(answer.dataset.plays);
   delete answer.dataset.plays;
-  markAnswer();
-  answer.focus({ preventScroll: true });
   // On a slow network, the reader may have moved on since they answered.
-  if (wantedScene.contains(answer)) await go(url, { source: answer });
-  if (!sideBySide.matches && hasJustAnswered() && currentScene().contains(answer)) scrollToRun();
-  waiting = answer;
-  markAnswerUnlessPlaying();
+  if (scene === wantedScene) {
+    answer.focus({ preventScroll: true });
+    await go(url, { source: answer });
+  }
+  if (!sideBySide.matches && hasJustAnswered(scene) && scene === currentScene()) scrollToRun();
+  waiting.add(answer);
+  markAnswersUnlessPlaying();
 });
 
-/** Show the verdict that is waiting, unless its own run is still playing. */
-export function markAnswerUnlessPlaying() {
-  if (!isPlaying() || !currentScene().contains(waiting)) markAnswer();
+/** Show each verdict that is waiting, unless its own run is still playing. */
+export function markAnswersUnlessPlaying() {
+  for (const answer of waiting) {
+    if (!isPlaying() || !currentScene().contains(answer)) markAnswer(answer);
+  }
 }
 
-function markAnswer() {
-  if (!waiting) return;
-  const question = waiting.closest(".question");
-  const hadFocus = waiting.contains(document.activeElement);
-  const restoreTouched = holdTouched();
-  waiting.remove();
-  waiting = null;
-  const verdict = question.querySelector(".verdict");
+function markAnswer(answer) {
+  const scene = answer.closest(".scene");
+  const verdict = answer.closest(".question").querySelector(".verdict");
+  const feedback = verdict.querySelector(".feedback");
+  const hadFocus = answer.contains(document.activeElement);
+  const restorePlace = holdPlace();
+  waiting.delete(answer);
+  answer.remove();
   verdict.hidden = false;
-  restoreTouched();
-  const feedback = question.querySelector(".feedback");
-  if (!wantedScene.contains(question)) {
+  restorePlace();
+  if (scene !== wantedScene) {
     resumeContinue();
-    reportFromScene(question.closest(".scene"), feedback);
+    reportFromScene(scene, feedback);
     return;
   }
 
@@ -73,12 +76,12 @@ function markAnswer() {
   if (hadFocus) verdict.focus({ preventScroll: true });
   announce(feedback.textContent);
   if (sideBySide.matches) {
-    if (isInView(textOf(wantedScene))) verdict.scrollIntoView({ block: "nearest" });
-    repeatIfOffScreen(feedback);
+    if (isInView(textOf(scene))) verdict.scrollIntoView({ block: "nearest" });
+    repeatIfOffScreen(scene, feedback);
   } else {
     setTimeout(() => {
-      if (hasJustAnswered() && isInView(slot)) feedback.scrollIntoView({ block: "center" });
-      else repeatIfOffScreen(feedback);
+      if (hasJustAnswered(scene) && isInView(slot)) feedback.scrollIntoView({ block: "center" });
+      else repeatIfOffScreen(scene, feedback);
     }, LAST_FRAME_MS);
   }
 }

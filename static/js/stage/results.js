@@ -7,16 +7,22 @@ const FIRST_LINE_PX = 32; // The first line says whether the learner was right.
 
 const status = document.getElementById("status");
 
-/** Repeat a result's text if its first line is off the screen. The caller announces it to screen readers. */
-export function repeatIfOffScreen(result) {
+/** Return a result's message. It always names the scene, because another one may be on the screen. */
+function describe(scene, result) {
+  const title = scene.querySelector("h2, h3").textContent.trim();
+  return `In “${title}”: ${result.textContent}`;
+}
+
+/** Repeat a scene's result if its first line is off the screen. The caller announces it to screen readers. */
+export function repeatIfOffScreen(scene, result) {
   const top = topOf(result);
-  if (top < visibleTop() || top + FIRST_LINE_PX > innerHeight) showStatus(result.textContent, { quiet: true });
+  const isOffScreen = top < visibleTop() || top + FIRST_LINE_PX > innerHeight;
+  if (isOffScreen) showStatus(describe(scene, result), { quiet: true });
 }
 
 /** Show and announce a result from a scene that the learner has left. */
 export function reportFromScene(scene, result) {
-  const title = scene.querySelector("h2, h3").textContent.trim();
-  showStatus(`In “${title}”: ${result.textContent}`);
+  showStatus(describe(scene, result));
 }
 
 /** On a narrow screen, a message is at the top. If it would cover the run's caption there, move it below the caption. */
