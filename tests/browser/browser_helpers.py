@@ -131,6 +131,24 @@ def run_code(page: Page, outcome: str = "ok") -> None:
     expect(page.locator("[data-outcome]")).to_have_attribute("data-outcome", outcome, timeout=PYTHON_TIMEOUT_MS)
 
 
+def run_code_and_edit_it(page: Page) -> None:
+    """Press the run button, and paste a comment into the editor as soon as the run has started."""
+    page.locator(".code-editor .cm-content").evaluate(
+        """(editor) => {
+          const root = document.querySelector("[data-python]");
+          const observer = new MutationObserver(() => {
+            if (root.dataset.python !== "running") return;
+            observer.disconnect();
+            const clipboardData = new DataTransfer();
+            clipboardData.setData("text/plain", "# edited");
+            editor.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true, cancelable: true }));
+          });
+          observer.observe(root, { attributeFilter: ["data-python"] });
+        }"""
+    )
+    page.locator("[data-run]").click()
+
+
 @contextmanager
 def delayed_network(page: Page) -> Iterator[None]:
     """Hold back every request that the page's scripts make, until the block ends."""

@@ -2,7 +2,16 @@ import re
 from urllib.parse import urlsplit
 
 import pytest
-from browser_helpers import DESKTOP, PHONE, PYTHON_TIMEOUT_MS, ROOT, run_code, too_small, write_code
+from browser_helpers import (
+    DESKTOP,
+    PHONE,
+    PYTHON_TIMEOUT_MS,
+    ROOT,
+    run_code,
+    run_code_and_edit_it,
+    too_small,
+    write_code,
+)
 from playwright.sync_api import expect
 
 from lessons.build_it.report import check
@@ -84,9 +93,12 @@ def test_learner_watches_a_failure_fixes_it_and_carries_the_code_on(open_page, v
 
     own_code = read_source(f"build_it/versions/{ROUNDS[0].solution}.py") + "# mine\n"
     write_code(page, own_code)
-    with page.expect_response("**/progress/solved/build-1"):
-        run_code(page)
+    with page.expect_response("**/progress/solved/build-1", timeout=PYTHON_TIMEOUT_MS):  # The pass still counts.
+        run_code_and_edit_it(page)
     expect(page.get_by_role("heading", name="Our solution")).to_be_visible()
+    expect(result.get_by_role("heading", name="Before your edit: This code survived")).to_be_visible()
+    write_code(page, own_code)
+    expect(result.get_by_text("Before your edit")).to_be_hidden()
     with page.expect_download() as download:
         page.get_by_role("link", name="Download", exact=True).click()
     assert download.value.path().read_text() == own_code
@@ -177,7 +189,7 @@ def test_link_to_a_working_start_asks_before_it_replaces_a_draft(open_page):
     page.goto("/build?round=3#working-start")
     page.get_by_role("button", name="Replace").click()
     expect(editor).to_have_value(read_source(f"build_it/versions/{ROUNDS[2].start}.py"))
-    expect(page.locator("p[data-status]")).to_have_text("This code passes round 2, but not round 3.")
+    expect(page.locator("p[data-status]")).to_have_text("The starting code passes round 2, but not round 3.")
 
     page.reload()
     page.get_by_role("button", name="Restore draft").click()

@@ -1,4 +1,4 @@
-from browser_helpers import PYTHON_TIMEOUT_MS, write_code
+from browser_helpers import PYTHON_TIMEOUT_MS, run_code_and_edit_it, write_code
 from playwright.sync_api import expect
 
 from lessons import quiz
@@ -15,7 +15,8 @@ def test_learner_answers_every_kind_of_question_and_passes(open_page, violations
             page.locator("[data-run]").click()
             expect(page.locator("[data-status]")).to_contain_text("expected", timeout=PYTHON_TIMEOUT_MS)
             write_code(page, question.solution)
-            page.locator("[data-run]").click()
+            expect(page.locator("[data-status]")).to_contain_text("Before your edit:")
+            run_code_and_edit_it(page)
         else:
             if question.kind == "choose":
                 correct = next(option for option in question.options if option.correct)
@@ -24,6 +25,7 @@ def test_learner_answers_every_kind_of_question_and_passes(open_page, violations
                 page.get_by_label("Your prediction").fill(question.output)
             page.get_by_role("button", name="Check answer").click()
         expect(page.locator("#feedback.correct")).to_be_focused(timeout=PYTHON_TIMEOUT_MS)
+        expect(page.locator("main")).not_to_contain_text("# edited")  # "Your code" is the code that passed.
         page.get_by_test_id("continue").click()
 
     expect(page.get_by_test_id("score")).to_contain_text("5 of 5")

@@ -51,7 +51,7 @@ export function setUpChecker(page, { onReport, ...options }) {
     if (isFirst && !isProof()) byId("searching").scrollIntoView({ block: "nearest" });
   }
 
-  async function showResult({ verdict: report, steps, summary }, { source }) {
+  async function showResult({ verdict: report, steps, summary }) {
     byId("searching").hidden = true;
     byId("view-run").inert = false;
     viewButton("run").hidden = !steps;
@@ -61,7 +61,7 @@ export function setUpChecker(page, { onReport, ...options }) {
     showReport(report, steps);
     firstStep = report.faults.length ? "fault" : 1;
     onReport(report);
-    if (workbench.text === source) workbench.annotate(report.marks);
+    workbench.annotate(report.marks);
     if (steps) {
       const failedAfterFault = report.status === "failed" && report.faults.length > 0;
       const plays = failedAfterFault && !isProof() && !reducedMotion.matches;

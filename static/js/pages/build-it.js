@@ -27,7 +27,7 @@ function setUpRound(page, signal) {
   const workbench = setUpChecker(page, {
     signal,
     storageKey: "build-it/checkout.py", // One draft for all rounds, so that the code carries over.
-    resetMessage: round > 1 ? `This code passes round ${round - 1}, but not round ${round}.` : undefined,
+    resetMessage: round > 1 ? `The starting code passes round ${round - 1}, but not round ${round}.` : undefined,
     onReport({ status }) {
       if (status !== "passed") return;
       savePass(page);

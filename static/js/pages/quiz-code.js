@@ -6,11 +6,12 @@ const root = document.querySelector("[data-question]");
 const textarea = root.querySelector("[data-area]");
 const outputElement = document.getElementById("output");
 
-function showResult({ verdict, error, output }) {
+function showResult({ verdict, error, output }, { source }) {
   outputElement.textContent = [output, error].filter(Boolean).join("\n").trim();
   outputElement.hidden = !outputElement.textContent;
   if (!verdict) return "Your code raised an error.";
   if (!verdict.solved) return verdict.message;
+  textarea.value = source; // Submit the code that passed, even if the learner has edited it since.
   textarea.form.elements.outcome.value = "passed";
   textarea.form.submit();
   return "All tests passed.";

@@ -11,9 +11,10 @@ const INTERRUPTIONS = new Map([
 ]);
 
 /**
- * The root element exposes two attributes for styles and tests:
- * `data-python` is "off", "loading", "ready", "running", "failed" or "unsupported", and
- * `data-outcome` is the status of the last finished run.
+ * The root element exposes three attributes for styles and tests:
+ * `data-python` is "off", "loading", "ready", "running", "failed" or "unsupported",
+ * `data-outcome` is the status of the last finished run, and
+ * `data-edited` is present while the editor's code differs from that run's.
  */
 export class Workbench {
   #root;
@@ -23,6 +24,7 @@ export class Workbench {
   #hasConflict = false;
   #offer = null; // The replacement that the learner is being asked about.
   #busy = false;
+  #lastRun = null; // The `text` and the status `message` of the last finished run.
 
   /**
    * @param {HTMLElement} root An element that contains the workbench markup.
@@ -64,7 +66,8 @@ export class Workbench {
     try {
       await this.#loadPython();
       if (this.#options.signal?.aborted) return;
-      job = await this.#options.createJob(text ?? this.text);
+      text ??= this.text;
+      job = await this.#options.createJob(text);
     } catch (error) {
       this.#busy = false;
       this.#showLoadError(error);
@@ -75,9 +78,11 @@ export class Workbench {
     this.annotate([]);
     const result = await runPython(job, this.#options.onProgress);
     if (this.#options.signal?.aborted) return;
-    const message = await this.#showResult(result, job);
+    this.#lastRun = { text };
+    this.#updateEdited();
+    this.#lastRun.message = await this.#showResult(result, job);
     this.#busy = false;
-    this.#setState("ready", message);
+    this.#setState("ready", this.#describeLastRun());
     this.#root.dataset.outcome = result.status;
   }
 
@@ -88,9 +93,16 @@ export class Workbench {
     this.#offerReplacement("Replace your code with the starting code?", this.#draft.original, message);
   }
 
-  /** Label lines until the next edit or run. See `annotate` in webapp/npm/editor.js. */
+  /**
+   * Label lines until the next edit or run, unless the code has already changed since the last run.
+   * See `annotate` in webapp/npm/editor.js.
+   */
   annotate(marks) {
-    this.#editor?.annotate(marks);
+    this.#editor?.annotate(this.#isEdited ? [] : marks);
+  }
+
+  get #isEdited() {
+    return this.#lastRun !== null && this.#lastRun.text !== this.text;
   }
 
   #part(name) {
@@ -146,6 +158,7 @@ export class Workbench {
     this.#offer = null;
     this.#draft.save(text);
     this.#updateControls();
+    this.#updateEdited();
   }
 
   /** Replace the text, but ask first if the learner has edited it. */
@@ -193,6 +206,18 @@ export class Workbench {
     this.#root.dataset.python = state;
     this.#part("run").setAttribute("aria-disabled", String(this.#busy));
     if (message !== undefined) this.#part("status").textContent = message;
+  }
+
+  /** Show whether the last result is still about the code in the editor. */
+  #updateEdited() {
+    if (this.#isEdited === this.#root.hasAttribute("data-edited")) return; // Don't announce it for every key.
+    this.#root.toggleAttribute("data-edited", this.#isEdited);
+    if (!this.#busy) this.#part("status").textContent = this.#describeLastRun();
+  }
+
+  #describeLastRun() {
+    const { message } = this.#lastRun;
+    return this.#isEdited ? `Before your edit: ${message}` : message;
   }
 
   async #loadPython() {
