@@ -34,6 +34,9 @@ def find(driver, selector, timeout_ms=TIMEOUT_MS):
 
 
 def test_learner_steps_crashes_answers_and_solves_an_exercise(driver, server):
+    from selenium.common import WebDriverException
+    from selenium.webdriver.support.wait import WebDriverWait
+
     driver.get(f"{server.url}{Stage.URL}?pace=100")
     find(driver, Stage.at_step(1))
     find(driver, Stage.NEXT).click()
@@ -56,6 +59,15 @@ def test_learner_steps_crashes_answers_and_solves_an_exercise(driver, server):
     find(driver, "[data-run]").click()
     find(driver, "[data-outcome], [data-python=failed]", PYTHON_TIMEOUT_MS)
     assert find(driver, "#passed").is_displayed(), find(driver, "[data-status]").text
+
+    # The page stays in the back/forward cache, but Back mustn't show the code once it's deleted.
+    driver.get(f"{server.url}/progress/delete")
+    find(driver, "#delete-progress button").click()
+    find(driver, ".notice.good")
+    driver.execute_script("history.go(-2)")
+    starter = exercises.exercise("full-jitter").code.starter
+    wait = WebDriverWait(driver, TIMEOUT_MS / 1000, ignored_exceptions=[WebDriverException])  # The page may reload.
+    wait.until(lambda _: driver.execute_script("return document.querySelector('textarea').value") == starter)
 
 
 def test_back_and_reload_return_to_the_readers_place_in_a_narrow_window(driver, server):

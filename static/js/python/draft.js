@@ -1,17 +1,34 @@
 // Keeps a learner's edits in browser storage.
 
+const PREFIX = "queue-lab:";
+
 // What couldn't be stored, because storage is blocked or full. It lasts until the document is closed.
 const unstored = new Map();
+
+/** Delete every draft from this browser's storage. The site's settings, whose keys have no slash, are kept. */
+export function deleteDrafts() {
+  for (const area of ["localStorage", "sessionStorage"]) {
+    try {
+      const keys = Object.keys(window[area]).filter((key) => key.startsWith(PREFIX) && key.includes("/"));
+      for (const key of keys) window[area].removeItem(key);
+    } catch {
+      // The browser blocks storage, so nothing was saved there.
+    }
+  }
+}
 
 /** The current text of a file, saved on every change. */
 export class Draft {
   #key;
   #area;
 
-  /** `original` is the file's starting text. `area` is "localStorage" or "sessionStorage". */
+  /**
+   * `original` is the file's starting text. `key` is a path with at least one slash, such as "build-it/checkout.py".
+   * `area` is "localStorage" or "sessionStorage".
+   */
   constructor(original, key, area = "localStorage") {
     this.original = original;
-    this.#key = `queue-lab:${key}`;
+    this.#key = PREFIX + key;
     this.#area = area;
     this.text = this.stored;
   }
@@ -36,9 +53,9 @@ export class Draft {
     return this.isModified && unstored.has(this.#key);
   }
 
-  /** Return whether a `storage` event is about this file. */
+  /** Return whether a `storage` event is about this file or its previous draft. */
   isChangedBy(event) {
-    return event.key === this.#key;
+    return [this.#key, `${this.#key}:previous`].includes(event.key);
   }
 
   save(text) {

@@ -138,6 +138,12 @@ export class Workbench {
       this.#updateControls();
     };
     addEventListener("storage", onStorage, { signal });
+    // Back can bring a page out of the browser's cache with code that has since been deleted or changed.
+    const onPageShow = ({ persisted }) => {
+      if (persisted && this.#draft.stored !== this.text) location.reload();
+      else this.#updateControls();
+    };
+    addEventListener("pageshow", onPageShow, { signal });
     signal?.addEventListener("abort", () => {
       if (this.#busy) stopPython();
     });
