@@ -13,7 +13,7 @@ from lessons.build_it.rounds import ROUNDS
 from lessons.build_it.story import Mark
 from lessons.catalog.excerpts import read_source
 from lessons.simulation import facts
-from tests.lessons.build_it.designs import WRONG, after_saving_unpaid, once, receipt, source_of
+from tests.lessons.build_it.designs import WRONG, after_saving_unpaid, once, points, receipt, schema, source_of
 from webapp.stage.export import report_lines
 
 NAIVE, SOLUTION = (read_source(f"build_it/versions/{name}.py") for name in ("naive", "with_outbox"))
@@ -77,6 +77,18 @@ def test_hint_for_an_order_that_is_never_charged_again_fits_the_fault(kind, hint
     report = check(source, replace(ROUNDS[3], kinds=(kind,), roles=("checkout",)))
 
     assert report.hint == hint
+
+
+def test_released_lock_is_not_taken_for_a_deleted_record():
+    design = schema("CREATE TABLE cache (name TEXT PRIMARY KEY)") + points("""
+        db.execute("INSERT INTO cache VALUES ('lock') ON CONFLICT DO NOTHING")
+        if not db.execute("SELECT 1 FROM cache WHERE name = 'done ' || :order_id", order).fetchone():
+            add(db, order)
+            db.execute("INSERT INTO cache VALUES ('done ' || :order_id)", order)
+        db.execute("DELETE FROM cache WHERE name = 'lock'")
+    """)
+
+    assert check(source_of(design), ROUNDS[0]).hint == hints.SPLIT_POINTS
 
 
 def test_stage_shows_whose_rows_are_uncommitted_and_who_is_blocked():
