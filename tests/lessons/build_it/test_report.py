@@ -13,7 +13,17 @@ from lessons.build_it.rounds import ROUNDS
 from lessons.build_it.story import Mark
 from lessons.catalog.excerpts import read_source
 from lessons.simulation import facts
-from tests.lessons.build_it.designs import WRONG, after_saving_unpaid, once, points, receipt, schema, source_of
+from tests.lessons.build_it.designs import (
+    WRONG,
+    after_paying,
+    after_saving_unpaid,
+    once,
+    points,
+    receipt,
+    relay,
+    schema,
+    source_of,
+)
 from webapp.stage.export import report_lines
 
 NAIVE, SOLUTION = (read_source(f"build_it/versions/{name}.py") for name in ("naive", "with_outbox"))
@@ -89,6 +99,33 @@ def test_released_lock_is_not_taken_for_a_deleted_record():
     """)
 
     assert check(source_of(design), ROUNDS[0]).hint == hints.SPLIT_POINTS
+
+
+def test_relay_that_waits_too_long_is_told_the_limit_and_not_that_it_gave_up():
+    design = schema("ALTER TABLE outbox ADD due REAL DEFAULT 0") + relay("""
+        for id, payload in db.execute("SELECT id, payload FROM outbox WHERE NOT sent AND due < ?", [time.time()]):
+            try:
+                queue.enqueue("paid", json.loads(payload))
+                mark_sent(db, id)
+            except OSError:
+                db.execute("UPDATE outbox SET due = ? WHERE id = ?", [time.time() + 3 * 3600, id])
+    """)
+
+    report = check(source_of(design), replace(ROUNDS[2], roles=("relay",)))
+
+    assert report.hint.text.startswith("The run ended before `enqueue` had succeeded")
+    assert "under an hour" in report.hint.text
+    assert "The message for order 1001 was never enqueued." in report.story
+
+
+def test_message_that_was_rolled_back_is_not_said_to_be_in_the_outbox():
+    design = after_paying("""
+        save(db, order)
+        db.execute("BEGIN")
+        add_to_outbox(db, "paid", order)
+    """)
+
+    assert "No job was ever enqueued for order 1001." in check(source_of(design), ROUNDS[0]).story
 
 
 def test_stage_shows_whose_rows_are_uncommitted_and_who_is_blocked():
