@@ -17,6 +17,7 @@ from tests.lessons.build_it.designs import (
     WRONG,
     after_paying,
     after_saving_unpaid,
+    checkout,
     once,
     points,
     receipt,
@@ -126,6 +127,36 @@ def test_message_that_was_rolled_back_is_not_said_to_be_in_the_outbox():
     """)
 
     assert "No job was ever enqueued for order 1001." in check(source_of(design), ROUNDS[0]).story
+
+
+WRONG_ADDRESS = receipt("email(mailer, order | {'email': 'shop@example.com'}); queue.ack(job.token)")
+KEY_USED_FOR_A_DEPOSIT = checkout("pay(card, order | {'total_kobo': 100}); pay(card, order); place(db, order)")
+ONLY_A_FIRST_CLICK_WORKS = schema("CREATE TABLE shops (id UNIQUE); INSERT INTO shops VALUES (1);") + checkout("""
+    if not save_if_new(db, order):
+        raise RuntimeError("already placed")
+    try:
+        db.execute("INSERT INTO shops VALUES (1)")
+    except sqlite3.IntegrityError:
+        pass
+    pay(card, order)
+    complete(db, order)
+""")
+
+
+@pytest.mark.parametrize(
+    ("design", "number", "false_claim"),
+    [
+        (WRONG_ADDRESS, 1, "Nothing called `mailer.send_receipt(order)`"),
+        (relay("db.execute('UPDATE loyalty SET points = points + 1')"), 1, "enqueued again and again"),
+        (KEY_USED_FOR_A_DEPOSIT, 4, "Two orders had the key"),
+        (ONLY_A_FIRST_CLICK_WORKS, 4, "`mark_paid` returns True for only one"),
+    ],
+    ids=["wrong address", "endless work without a job", "one order with one key", "error in the first click"],
+)
+def test_hint_does_not_describe_something_that_never_happened(design, number, false_claim):
+    report = check(source_of(design), ROUNDS[number - 1])
+
+    assert false_claim not in report.hint.text
 
 
 def test_stage_shows_whose_rows_are_uncommitted_and_who_is_blocked():
