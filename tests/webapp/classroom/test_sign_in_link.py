@@ -5,9 +5,10 @@ from unittest.mock import Mock
 
 import pytest
 
+from tests.markup import parse_html
 from tests.webapp.helpers import cookie_name
 from webapp import create_app
-from webapp.classroom import auth
+from webapp.classroom import auth, join_links
 
 KEY = "a key that is long enough"
 NOT_LOCAL = [
@@ -230,3 +231,13 @@ def test_a_sign_in_expires_but_can_finish_its_class(instructor, hours, start_sta
 
     assert start_class(instructor).status_code == start_status
     assert instructor.get(speaker_url).status_code == speaker_status
+
+
+def test_the_speaker_window_says_how_to_show_the_address_on_another_network(instructor, monkeypatch):
+    speaker_url = start_class(instructor).location
+    monkeypatch.setattr(join_links, "find_origins", lambda: ["http://172.20.10.2:8000"])
+
+    speaker = parse_html(instructor.get(speaker_url).text)
+    links = {link.text: link["href"] for link in speaker.select("a[target=projector]")}
+
+    assert "172.20.10.2:8000/join" in instructor.get(links["update the projector"]).text
