@@ -109,6 +109,7 @@ def _build_context(snapshot: service.Snapshot, view: View) -> dict[str, Any]:
         "moves": snapshot.moves,
         "attendance": snapshot.attendance,
         "activity": snapshot.activity,
+        "hands": snapshot.hands if view in PRIVATE_VIEWS else {},
         "advice": flow.advise(room.plan, state, snapshot.votes),
         "next_caption": _describe_next_step(snapshot) if view in PRIVATE_VIEWS else "",
         "minutes_left": minutes_left(state),

@@ -43,6 +43,12 @@ def save_hands(
     )
 
 
+def find_hands(connection: Connection, room_id: str, item: int, round: int) -> dict[str, int]:
+    """Return the number of raised hands for each letter that has one saved in a round."""
+    query = "SELECT letter, hands FROM raised_hands WHERE room_id = ? AND item = ? AND round = ?"
+    return dict(connection.execute(query, (room_id, item, round)).fetchall())
+
+
 def count_votes(connection: Connection, room_id: str, item: int) -> Tally:
     """Count the votes and raised hands of a poll."""
     rounds: dict[int, Counter[str]] = {}
