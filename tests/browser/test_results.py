@@ -74,6 +74,26 @@ def test_on_a_phone_a_result_off_the_screen_is_repeated_and_not_scrolled_to(
 
 
 @pytest.mark.parametrize(
+    ("id", "control", "result"),
+    [("slow-jobs", ANSWER, "Not quite."), ("break-this-worker", CRASH_POINT, "Goal reached.")],
+    ids=["question", "goal"],
+)
+def test_on_a_laptop_a_result_that_arrives_during_scrolling_is_repeated_and_not_scrolled_to(
+    open_page, id, control, result
+):
+    held = HeldScene(open_page, "/redelivery", id, DESKTOP)
+    held.start_run(control)
+    # The stage moves to another scene only when scrolling stops, so it never does here.
+    held.page.evaluate("setInterval(() => dispatchEvent(new Event('scroll')), 20)")
+    held.scroll_by(900)
+
+    held.finish_run()
+
+    expect(held.message).to_contain_text(result)
+    expect(held.scene.locator(".feedback strong, .goal-feedback strong")).not_to_be_in_viewport()
+
+
+@pytest.mark.parametrize(
     ("viewport", "id", "control", "reading"),
     [
         (PHONE, "slow-jobs", ANSWER, "#keep-the-lease-alive"),

@@ -20,7 +20,7 @@ class SlowNetwork:
               performance.now = () => nowMs;
               window.fetch = async (url, options) => {
                 const isForStage = options.headers["HX-Request"] && !String(url).includes("/stream");
-                if (isForStage) await new Promise((answer, fail) => held.push({ answer, fail }));
+                if (isForStage) await new Promise((answer, fail) => held.push({ answer, fail, options }));
                 return send(url, options);
               };
             }"""
@@ -87,6 +87,8 @@ def test_pressing_every_second_for_half_a_minute_resends_a_request_only_three_ti
         network.advance(seconds=1)
 
     assert network.request_count == 4
+    # The browser's cache would hold back each copy until the first request was answered.
+    assert page.evaluate("held.map(({ options }) => options.cache)") == [None, "no-store", "no-store", "no-store"]
 
 
 def test_pressing_again_does_not_restart_the_run_that_has_just_arrived(open_page):
