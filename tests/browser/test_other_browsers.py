@@ -52,7 +52,7 @@ def test_learner_steps_crashes_answers_and_solves_an_exercise(driver, server):
     find(driver, Stage.QUESTION_FEEDBACK)
 
     # Save the solution as a draft, because typing it would trigger the editor's automatic indentation.
-    draft = ("queue-lab:exercise/full-jitter/exercise.py", exercises.exercise("full-jitter").code.solution)
+    draft = ("queue-lab:draft:exercise/full-jitter/exercise.py", exercises.exercise("full-jitter").code.solution)
     driver.execute_script("localStorage.setItem(...arguments)", *draft)
     driver.get(f"{server.url}/practice/full-jitter")
     find(driver, ".code-editor")
@@ -104,7 +104,7 @@ def test_learner_fails_and_then_passes_every_round_of_build_it(driver, server):
     driver.get(f"{server.url}/healthz")
     for round in ROUNDS:
         for version, status in ((round.start, "failed"), (round.solution, "passed")):
-            draft = ("queue-lab:build-it/checkout.py", excerpts.read_source(f"build_it/versions/{version}.py"))
+            draft = ("queue-lab:draft:build-it/checkout.py", excerpts.read_source(f"build_it/versions/{version}.py"))
             driver.execute_script("localStorage.setItem(...arguments)", *draft)
             driver.get(f"{server.url}/build?round={round.number}")
             find(driver, ".code-editor")

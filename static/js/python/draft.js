@@ -1,15 +1,15 @@
 // Keeps a learner's edits in browser storage.
 
-const PREFIX = "queue-lab:";
+const PREFIX = "queue-lab:draft:";
 
 // What couldn't be stored, because storage is blocked or full. It lasts until the document is closed.
 const unstored = new Map();
 
-/** Delete every draft from this browser's storage. The site's settings, whose keys have no slash, are kept. */
+/** Delete every draft from this browser's storage. */
 export function deleteDrafts() {
   for (const area of ["localStorage", "sessionStorage"]) {
     try {
-      const keys = Object.keys(window[area]).filter((key) => key.startsWith(PREFIX) && key.includes("/"));
+      const keys = Object.keys(window[area]).filter((key) => key.startsWith(PREFIX));
       for (const key of keys) window[area].removeItem(key);
     } catch {
       // The browser blocks storage, so nothing was saved there.
@@ -22,10 +22,7 @@ export class Draft {
   #key;
   #area;
 
-  /**
-   * `original` is the file's starting text. `key` is a path with at least one slash, such as "build-it/checkout.py".
-   * `area` is "localStorage" or "sessionStorage".
-   */
+  /** `original` is the file's starting text. `area` is "localStorage" or "sessionStorage". */
   constructor(original, key, area = "localStorage") {
     this.original = original;
     this.#key = PREFIX + key;
