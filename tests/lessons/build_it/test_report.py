@@ -90,16 +90,47 @@ def test_hint_for_an_order_that_is_never_charged_again_fits_the_fault(kind, hint
     assert report.hint == hint
 
 
-def test_released_lock_is_not_taken_for_a_deleted_record():
-    design = schema("CREATE TABLE cache (name TEXT PRIMARY KEY)") + points("""
-        db.execute("INSERT INTO cache VALUES ('lock') ON CONFLICT DO NOTHING")
-        if not db.execute("SELECT 1 FROM cache WHERE name = 'done ' || :order_id", order).fetchone():
+MARKS = schema("CREATE TABLE marks (order_id, kind, UNIQUE (order_id, kind))")
+
+
+def test_released_lock_is_not_mistaken_for_a_deleted_record():
+    design = MARKS + points("""
+        db.execute("INSERT INTO marks VALUES (:order_id, 'lock') ON CONFLICT DO NOTHING", order)
+        if not db.execute("SELECT 1 FROM marks WHERE order_id = :order_id AND kind = 'done'", order).fetchone():
             add(db, order)
-            db.execute("INSERT INTO cache VALUES ('done ' || :order_id)", order)
-        db.execute("DELETE FROM cache WHERE name = 'lock'")
+            db.execute("INSERT INTO marks VALUES (:order_id, 'done')", order)
+        db.execute("DELETE FROM marks WHERE kind = 'lock'")
     """)
 
     assert check(source_of(design), ROUNDS[0]).hint == hints.SPLIT_POINTS
+
+
+@pytest.mark.parametrize(
+    ("cleanup", "hint"),
+    [
+        ("DELETE FROM marks WHERE kind = 'lock'", hints.IGNORED_DUPLICATE),
+        ("DELETE FROM marks", hints.DELETED_RECORD),
+    ],
+    ids=["lock", "record"],
+)
+def test_deletion_is_blamed_only_if_its_row_was_saved_with_the_points(cleanup, hint):
+    design = MARKS + points(f"""
+        db.execute("INSERT INTO marks VALUES (:order_id, 'lock') ON CONFLICT DO NOTHING", order)
+        with transaction(db):
+            add(db, order)
+            db.execute("INSERT INTO marks VALUES (:order_id, 'credited') ON CONFLICT DO NOTHING", order)
+        db.execute("UPDATE marks SET kind = 'credited at ' || ? WHERE kind = 'credited'", [random.random()])
+        db.execute("INSERT INTO marks VALUES (0, 'started') ON CONFLICT DO NOTHING")
+        db.execute("{cleanup}")
+    """)
+
+    assert check(source_of(design), ROUNDS[0]).hint == hint
+
+
+def test_dual_write_that_reads_the_clock_gets_no_advice_on_waiting():
+    design = after_paying("time.time(); save(db, order); queue.enqueue('paid', order)") + relay("pass")
+
+    assert check(source_of(design), ROUNDS[1]).hint == hints.DUAL_WRITE
 
 
 def test_relay_that_waits_too_long_is_told_the_limit_and_not_that_it_gave_up():
@@ -141,22 +172,27 @@ ONLY_A_FIRST_CLICK_WORKS = schema("CREATE TABLE shops (id UNIQUE); INSERT INTO s
     pay(card, order)
     complete(db, order)
 """)
+REPUBLISHES_WRONGLY = relay("""
+    for id, type, payload in unsent_messages(db):
+        try:
+            queue.enqueue(type, payload)
+        except OSError:
+            queue.enqueue(type, payload | {"email": "shop@example.com"})
+        mark_sent(db, id)
+""")
 
 
 @pytest.mark.parametrize(
-    ("design", "number", "false_claim"),
+    ("design", "number", "hint"),
     [
-        (WRONG_ADDRESS, 1, "Nothing called `mailer.send_receipt(order)`"),
-        (relay("db.execute('UPDATE loyalty SET points = points + 1')"), 1, "enqueued again and again"),
-        (KEY_USED_FOR_A_DEPOSIT, 4, "Two orders had the key"),
-        (ONLY_A_FIRST_CLICK_WORKS, 4, "`mark_paid` returns True for only one"),
+        pytest.param(WRONG_ADDRESS, 1, hints.STEP_THROUGH, id="the mailer was called"),
+        pytest.param(REPUBLISHES_WRONGLY, 3, hints.FAILED_ENQUEUE, id="enqueue succeeded later"),
+        pytest.param(KEY_USED_FOR_A_DEPOSIT, 4, hints.UNPAID, id="only one order had the key"),
+        pytest.param(ONLY_A_FIRST_CLICK_WORKS, 4, hints.FINAL_ERROR, id="the error was in the first click"),
     ],
-    ids=["wrong address", "endless work without a job", "one order with one key", "error in the first click"],
 )
-def test_hint_does_not_describe_something_that_never_happened(design, number, false_claim):
-    report = check(source_of(design), ROUNDS[number - 1])
-
-    assert false_claim not in report.hint.text
+def test_hint_does_not_describe_something_that_never_happened(design, number, hint):
+    assert check(source_of(design), ROUNDS[number - 1]).hint == hint
 
 
 def test_stage_shows_whose_rows_are_uncommitted_and_who_is_blocked():
