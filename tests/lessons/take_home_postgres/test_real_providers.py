@@ -154,7 +154,7 @@ def test_order_that_is_deleted_during_its_charge_is_logged_and_not_reported_as_p
 
     assert response.status_code == 409
     assert "Contact us" in response.json["error"]
-    assert "order 1 has no row" in caplog.text
+    assert "order 1 is missing" in caplog.text
     assert_nothing_ships(providers)
 
 
