@@ -150,6 +150,12 @@ def test_relay_that_waits_too_long_is_told_the_limit_and_not_that_it_gave_up():
     assert "The message for order 1001 was never enqueued." in report.story
 
 
+def test_worker_that_reads_the_clock_and_sends_no_receipt_is_told_the_limit():
+    design = receipt("time.time(); queue.ack(job.token)")
+
+    assert check(source_of(design), ROUNDS[0]).hint.text == f"{hints.NO_RECEIPT.text} {hints.WAIT_LIMIT}"
+
+
 def test_message_that_was_rolled_back_is_not_said_to_be_in_the_outbox():
     design = after_paying("""
         save(db, order)
