@@ -63,7 +63,7 @@ def database_unavailable(error: DatabaseUnavailable) -> Response:
 
 @bp.get("/progress")
 def page() -> str:
-    validate_query({"imported": ("1",), "skipped": (), "deleted": ("1",)})
+    validate_query({"imported": ("1",), "skipped": (), "deleted": ("1",), "code": ("kept",)})
     skipped = request.args.get("skipped", "0")
     if not re.fullmatch(r"[0-9]{1,6}", skipped):
         raise BadRequestError([params.invalid_value("skipped", skipped, "an integer from 0 to 999999")])
@@ -117,9 +117,11 @@ def confirm_delete() -> str:
 
 @bp.post("/progress/delete")
 def delete() -> Response:
+    """Delete the saved progress. The form's `code` is "deleted" if the page's script has deleted the learner's code."""
     if token := identity.token():
         delete_learner(get_database(), token)
-    return identity.forget(_see_other(url_for(".page", deleted=1)))
+    code = None if request.form.get("code") == "deleted" else "kept"
+    return identity.forget(_see_other(url_for(".page", deleted=1, code=code)))
 
 
 def _record_visit(slug: str, finished: bool) -> Response:

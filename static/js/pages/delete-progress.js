@@ -2,5 +2,10 @@
 
 import { deleteDrafts } from "../python/draft.js";
 
+const form = document.getElementById("delete-progress");
+
 // Don't leave this to the page that follows: a link or the Back button could open that page without a confirmation.
-document.getElementById("delete-progress").addEventListener("submit", deleteDrafts);
+form.addEventListener("submit", () => {
+  deleteDrafts();
+  form.elements.code.value = "deleted";
+});

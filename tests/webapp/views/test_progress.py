@@ -216,8 +216,9 @@ def test_deleting_removes_the_progress_and_the_cookie(client):
     assert client.get("/progress/delete").status_code == 200
     assert exported(client) == FILE
 
-    client.post("/progress/delete")
+    response = client.post("/progress/delete", follow_redirects=True)
 
+    assert "code that you wrote is still in this browser" in response.text  # No script has said otherwise.
     assert client.get_cookie(cookie_name(client, "learner")) is None
     client.set_cookie(cookie_name(client, "learner"), token)
     assert exported(client)["chapters"] == []
