@@ -41,6 +41,13 @@ class HeldScene:
         self.page.wait_for_function(has_scrolled)
         wait_for_scrolling(self.page)
 
+    def scroll_to(self, heading):
+        """Scroll until a heading is near the top of the window, and return its position."""
+        self.page.mouse.wheel(0, 1)  # so that a click is no longer the learner's last input
+        heading.evaluate("heading => scrollBy(0, heading.getBoundingClientRect().top - 110)")
+        self.page.wait_for_timeout(300)  # longer than the page's own SETTLE_MS
+        return heading.bounding_box()["y"]
+
     def press_continue(self):
         self.scene.get_by_role("link", name="Continue").click()
 
@@ -109,10 +116,20 @@ def test_a_late_result_does_not_move_the_text_being_read(open_page, viewport, id
     held.start_run(control)
     heading = held.page.locator(reading)
     with delayed_network(held.page):
-        held.page.mouse.wheel(0, 1)  # so that the click is no longer the learner's last input
-        heading.evaluate("heading => scrollBy(0, heading.getBoundingClientRect().top - 110)")
-        held.page.wait_for_timeout(300)  # longer than the page's own SETTLE_MS
-        top = heading.bounding_box()["y"]
+        top = held.scroll_to(heading)
+    held.finish_run()
+
+    expect(held.message).not_to_be_empty()
+    assert heading.bounding_box()["y"] == pytest.approx(top, abs=2)
+
+
+def test_an_answer_that_arrives_late_does_not_move_the_text_being_read(open_page):
+    held = HeldScene(open_page, "/redelivery", "slow-jobs", PHONE)
+    held.page.evaluate("document.body.style.overflowAnchor = 'none'")  # like Safari
+    heading = held.page.locator("#keep-the-lease-alive")
+    with delayed_network(held.page):
+        held.scene.locator(ANSWER).first.click()
+        top = held.scroll_to(heading)
     held.finish_run()
 
     expect(held.message).not_to_be_empty()

@@ -33,9 +33,18 @@ document.addEventListener("click", ({ target }) => {
 /** Return whether the learner has done nothing else since they answered a scene's question, or skipped to its answer. */
 const hasJustAnswered = (scene) => scene === wantedScene && Boolean(lastControl()?.closest(".options, .waiting"));
 
+let restoreAfterAnswer = () => {};
+
+// The server's response replaces the question, which a reader on a slow network may have left by then.
+document.addEventListener("htmx:before:swap", ({ target }) => {
+  const scene = target.closest(".question")?.closest(".scene");
+  if (scene) restoreAfterAnswer = hasJustAnswered(scene) ? () => {} : holdPlace();
+});
+
 document.addEventListener("htmx:after:swap", async () => {
   const answer = document.querySelector(".question [data-plays]");
   if (!answer) return;
+  restoreAfterAnswer();
   const scene = answer.closest(".scene");
   const url = withPace(answer.dataset.plays);
   delete answer.dataset.plays;
