@@ -10,6 +10,9 @@ from flask import Flask
 from werkzeug.serving import is_running_from_reloader, run_simple
 from werkzeug.wrappers import Response
 
+from lessons import ContentError
+from webapp.logs import print_error
+
 PROJECT_ROOT = Path(__file__).parent.parent
 WATCHED_FOLDERS = ("lessons", "static", "templates", "webapp")
 IGNORED_FOLDERS = {"__pycache__", "node_modules", "vendor"}
@@ -24,6 +27,8 @@ def serve_with_reloader(create_app: Callable[[], Flask], host: str, port: int) -
             if flask_app.config["CLASS"]:
                 _print_sign_in_url(flask_app, host, port)
             app = flask_app
+        except ContentError as error:
+            print_error(str(error))
         except Exception:
             traceback.print_exc()
     run_simple(host, port, app, threaded=True, use_reloader=True, reloader_type="stat", extra_files=_source_files())

@@ -8,6 +8,8 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
+from lessons import ContentError
+from lessons.authoring.mistakes import check_unique
 from lessons.authoring.scenario import Run, Scenario
 
 
@@ -27,6 +29,7 @@ class Question:
     prompt: str
     scenario: str
     settings: Mapping[str, Any] = field(default_factory=dict)
+    """The run's settings that differ from their defaults, by attribute name and value, as in {"lease_ms": 60_000}."""
     ask_at: str
     reveal_at: str
     answer: Callable[[Run], object]
@@ -60,16 +63,18 @@ class Prediction:
 
 
 def resolve(question: Question, scenario: Scenario) -> Prediction:
-    """Run the question's scenario. Raises ValueError unless one choice is correct and the steps are in order."""
+    """Run the question's scenario. Raises ContentError unless one choice is correct and the steps are in order."""
     run = scenario.play(**question.settings)
     answer = question.answer(run)
     options = tuple(Option(_key(text), text, feedback, value == answer) for value, text, feedback in question.choices)
     if sum(option.correct for option in options) != 1:
-        raise ValueError(f"question {question.name}: exactly one choice must have the value {answer!r}")
+        values = ", ".join(repr(value) for value, _, _ in question.choices)
+        raise ContentError(f"exactly one choice must have the run's answer, {answer!r}. The choices have: {values}")
+    check_unique((option.key for option in options), "choice")
     asked_at = run.step_number(question.ask_at)
     shown_at = run.step_number(question.reveal_at)
     if asked_at >= shown_at:
-        raise ValueError(f"question {question.name}: ask_at must come before reveal_at")
+        raise ContentError(f"ask_at (step {asked_at}) must come before reveal_at (step {shown_at})")
     return Prediction(question.name, question.prompt, scenario, run.params, asked_at, shown_at, options)
 
 

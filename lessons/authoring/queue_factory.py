@@ -3,15 +3,18 @@
 from typing import Any
 
 from lessons.authoring import params
+from lessons.authoring.mistakes import check_name
 from lessons.reference.backoff import Backoff
 from lessons.reference.hardened_queue import HardenedQueue, Policy
 from lessons.reference.job_queue import JobQueue, QueueOptions
 from lessons.simulation.recorder import Recorder
 
+QUEUE_KINDS = {"basic": "Basic", "hardened": "Hardened"}
+
 
 def queue_setting(help: str, default: str = "basic") -> Any:
     """Declare the setting that chooses between the basic and the hardened queue."""
-    return params.choice(default, {"basic": "Basic", "hardened": "Hardened"}, label="Queue", help=help)
+    return params.choice(default, QUEUE_KINDS, label="Queue", help=help)
 
 
 def make_queue(
@@ -24,7 +27,11 @@ def make_queue(
     backoff: Backoff = lambda attempt: 1_000,
     policy: Policy | None = None,
 ) -> JobQueue | HardenedQueue:
-    """Create a recorded queue on the recorder's clock. `policy` only applies to the hardened queue."""
+    """Create a recorded queue on the recorder's clock. Raises ContentError for an unknown `kind`.
+
+    `policy` only applies to the hardened queue.
+    """
+    check_name(kind, QUEUE_KINDS, "kind of queue")
     options = QueueOptions(max_attempts=max_attempts, visibility_ms=lease_ms, backoff=backoff)
     if kind == "hardened":
         return recorder.watch(HardenedQueue(recorder.clock, options, policy or Policy()), name)

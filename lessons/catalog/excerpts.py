@@ -9,7 +9,10 @@ import textwrap
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cache
+from pathlib import Path
 
+from lessons import ContentError
+from lessons.authoring.mistakes import check_name, located, look_up
 from lessons.simulation.recording import LESSONS as LESSONS  # The `as` tells mypy that this is re-exported.
 
 
@@ -41,8 +44,14 @@ class Excerpt:
 
 @cache
 def read_source(file: str) -> str:
-    """Return the contents of a file."""
-    return (LESSONS / file).read_text(encoding="utf-8")
+    """Return the contents of a file. Raises ContentError if there is no such file."""
+    path = LESSONS / file
+    if not path.is_file():
+        similar = sorted(other.name for other in path.parent.glob(f"*{path.suffix}"))
+        raise ContentError(
+            f"there is no file lessons/{file}. Files like it in that folder: {', '.join(similar) or 'none'}"
+        )
+    return path.read_text(encoding="utf-8")
 
 
 def whole_file(file: str) -> Excerpt:
@@ -67,6 +76,15 @@ def list_modules(folder: str) -> list[str]:
     return sorted(f"{folder}/{path.name}" for path in (LESSONS / folder).glob("*.py"))
 
 
+def list_content_folders(parent: str) -> list[Path]:
+    """Return the folders in `parent` that hold Python or Markdown, in alphabetical order.
+
+    Switching branches can leave a folder with nothing but a __pycache__, and that isn't content.
+    """
+    files = [*LESSONS.glob(f"{parent}/*/*.py"), *LESSONS.glob(f"{parent}/*/*.md")]
+    return sorted({file.parent for file in files})
+
+
 def split_sections(text: str) -> tuple[str, list[tuple[str, str]]]:
     """Return the Markdown before the first `##` heading, and a (heading, body) pair for each section."""
     intro, *parts = (part.strip() for part in re.split(r"^## (.+)$", text, flags=re.MULTILINE))
@@ -76,22 +94,32 @@ def split_sections(text: str) -> tuple[str, list[tuple[str, str]]]:
 
 
 def split_markdown(file: str) -> tuple[str, str, str]:
-    """Split a Markdown file into its title, its first paragraph and the rest. Raises ValueError if one is missing."""
+    """Split a Markdown file into its title, its first paragraph and the rest. Raises ContentError if one is missing."""
     heading, _, rest = read_source(file).partition("\n\n")
     summary, _, rest = rest.partition("\n\n")
     if not heading.startswith("# ") or "\n" in heading or not summary or summary.startswith("#"):
-        raise ValueError(f'{file} must start with "# Title", a blank line and a summary paragraph')
+        with located(f"lessons/{file}"):
+            raise ContentError('the file must start with "# Title", a blank line and a summary paragraph')
     return heading.removeprefix("# ").strip(), " ".join(summary.split()), rest
 
 
 @cache
 def find_definition(file: str, name: str) -> Excerpt:
-    """Return a definition by name, such as "JobQueue.claim". Raises LookupError if the file doesn't define it."""
+    """Return a definition by name, such as "JobQueue.claim". Raises UnknownNameError if the file lacks it."""
     definitions = _find_definitions(file)
-    if name not in definitions:
-        raise LookupError(f"{file} doesn't define {name}. It defines: {', '.join(definitions)}")
+    check_name(name, definitions, f"definition in {file} named")
     span = _line_numbers(definitions[name])
     return Excerpt(file, name, span.start, tuple(read_source(file).splitlines()[span.start - 1 : span.stop - 1]))
+
+
+def find_quoted(argument: str, folder: str) -> Excerpt:
+    """Return the source that the argument of a `code` directive names. Raises ContentError if there is none."""
+    file, name, *options = argument.split()
+    if not file.endswith(".py"):
+        raise ContentError(f'only a .py file can be quoted, not "{file}"')
+    find = find_body if options == ["body"] else find_definition
+    path = file if "/" in file else f"{folder}/{file}"
+    return find(path, name)
 
 
 def find_signature(file: str, name: str) -> Excerpt:
@@ -146,10 +174,8 @@ def _find_definitions(file: str) -> dict[str, ast.stmt]:
 
 
 def _find_function(file: str, name: str) -> ast.FunctionDef:
-    node = _find_definitions(file)[name]
-    if not isinstance(node, ast.FunctionDef):
-        raise LookupError(f"{name} in {file} is not a function")
-    return node
+    functions = {name: node for name, node in _find_definitions(file).items() if isinstance(node, ast.FunctionDef)}
+    return look_up(functions, name, f"function in {file} named")
 
 
 def _walk_definitions(body: list[ast.stmt], prefix: str = "") -> Iterator[tuple[str, ast.stmt]]:

@@ -16,9 +16,13 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from lessons.catalog.excerpts import LESSONS, read_source, split_markdown
+from lessons import ContentError
+from lessons.authoring.mistakes import check_unique, get_declared, located
+from lessons.catalog.directives import check_directives, check_quotes
+from lessons.catalog.excerpts import list_content_folders, read_source, split_markdown
 
 UNANSWERED = "none"
+FOLDER_NAME = re.compile(r"e[0-9]+[a-z]*_\w+")
 
 
 @dataclass(frozen=True)
@@ -77,9 +81,13 @@ class Exercise:
 
 @cache
 def exercises() -> tuple[Exercise, ...]:
-    """Return all exercises in folder order."""
-    folders = sorted(path.parent for path in LESSONS.glob("exercises/e[0-9]*_*/task.md"))
-    return tuple(_load_exercise(folder, number) for number, folder in enumerate(folders, start=1))
+    """Return all exercises in folder order. Raises ContentError for an author's mistake."""
+    loaded = []
+    for number, folder in enumerate(list_content_folders("exercises"), start=1):
+        with located(f"lessons/exercises/{folder.name}"):
+            loaded.append(_load_exercise(folder, number))
+            check_unique((exercise.slug for exercise in loaded), "exercise name")
+    return tuple(loaded)
 
 
 def exercise(slug: str) -> Exercise:
@@ -88,14 +96,23 @@ def exercise(slug: str) -> Exercise:
 
 
 def _load_exercise(path: Path, number: int) -> Exercise:
-    folder = path.relative_to(LESSONS).as_posix()
+    if not FOLDER_NAME.fullmatch(path.name):
+        raise ContentError("the folder must be named like e01_full_jitter")
+    folder = f"exercises/{path.name}"
     package = f"lessons.exercises.{path.name}"
     title, summary, body = split_markdown(f"{folder}/task.md")
     task, _, rest = body.partition("\n## Hints\n")
     hints, _, explanation = rest.partition("\n## Explanation\n")
+    if not hints or not explanation:
+        with located(f"lessons/{folder}/task.md"):
+            raise ContentError('the file must have the sections "## Hints" and "## Explanation", in that order')
+    check_directives(f"{folder}/task.md")
+    check_quotes(f"{folder}/task.md")
 
     code = None
     if (path / "starter.py").is_file():
+        if not (path / "check.py").is_file():
+            raise ContentError("an exercise with a starter.py also needs a check.py")
         expected_output = ""
         if (path / "expected.txt").is_file():
             expected_output = read_source(f"{folder}/expected.txt")
@@ -107,8 +124,11 @@ def _load_exercise(path: Path, number: int) -> Exercise:
         )
     form = None
     if (path / "questions.py").is_file():
-        module = importlib.import_module(f"{package}.questions")
-        form = QuestionForm(module.Params, module.QUESTIONS, module.grade)
+        with located(f"lessons/{folder}/questions.py"):
+            module = importlib.import_module(f"{package}.questions")
+            form = QuestionForm(*(get_declared(module, name) for name in ("Params", "QUESTIONS", "grade")))
+    if not code and not form:
+        raise ContentError("an exercise needs a starter.py, a questions.py or both")
 
     _prefix, _, name = path.name.partition("_")
     return Exercise(

@@ -16,18 +16,23 @@ The optional `verified` line names the recorded runs that show the behavior in t
 In the file of questions, each `## key` section holds the question, then a paragraph about the lesson's own queue.
 """
 
+import inspect
 import re
 import tomllib
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from functools import cache
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeVar
 
+from lessons import ContentError
+from lessons.authoring.mistakes import check_name, located
 from lessons.catalog.excerpts import LESSONS, read_source, split_sections
 from lessons.simulation.durations import UNITS_MS
 
 FRONT_MATTER = re.compile(r"\+\+\+\n(?P<toml>.*)\n\+\+\+", re.DOTALL)
 RECORDING_NAME = re.compile(r"[a-z0-9_-]+/[a-z0-9_-]+")
+
+Table = TypeVar("Table")
 
 
 @dataclass(frozen=True)
@@ -176,9 +181,12 @@ def questions() -> tuple[ComparisonQuestion, ...]:
 
 @cache
 def products() -> tuple[QueueProduct, ...]:
-    """Return every product, in alphabetical order."""
-    paths = sorted((LESSONS / "queue_products").glob("*.md"))
-    return tuple(parse_product(path.stem, path.read_text(encoding="utf-8")) for path in paths)
+    """Return every product, in alphabetical order. Raises ContentError for an author's mistake."""
+    parsed = []
+    for path in sorted((LESSONS / "queue_products").glob("*.md")):
+        with located(f"lessons/queue_products/{path.name}"):
+            parsed.append(parse_product(path.stem, path.read_text(encoding="utf-8")))
+    return tuple(parsed)
 
 
 def compared_products() -> list[QueueProduct]:
@@ -187,37 +195,57 @@ def compared_products() -> list[QueueProduct]:
 
 
 def parse_product(slug: str, text: str) -> QueueProduct:
-    """Parse a product file. Raises ValueError if it doesn't follow the format in the module docstring."""
+    """Parse a product file. Raises ContentError if it doesn't follow the format in the module docstring."""
     intro, sections = split_sections(text)
     front_matter = FRONT_MATTER.fullmatch(intro)
     if not front_matter:
-        raise ValueError(f"{slug}.md must start with TOML between two +++ lines")
+        raise ContentError("the file must start with TOML between two +++ lines")
     keys = [question.key for question in questions()]
-    if sections and [key for key, _ in sections] != keys:
-        raise ValueError(f"{slug}.md must have these sections, in order: {', '.join(keys)}")
-    answers = {key: _parse_answer(slug, body) for key, body in sections}
+    found = [key for key, _ in sections]
+    if found and found != keys:
+        raise ContentError(
+            f"the file must have these sections, in order: {', '.join(keys)}. It has: {', '.join(found)}"
+        )
+    answers = {key: _parse_answer(body) for key, body in sections}
     try:
-        data = tomllib.loads(front_matter["toml"])
-        settings = {name: _parse_setting(**table) for name, table in data.pop("settings", {}).items()}
-        preset = Preset(**data.pop("preset")) if "preset" in data else None
-        product = QueueProduct(slug, answers=answers, settings=settings, preset=preset, **data)
-    except (tomllib.TOMLDecodeError, TypeError) as error:
-        raise ValueError(f"{slug}.md has invalid front matter: {error}") from None
+        data = tomllib.loads("\n" + front_matter["toml"])  # The newline makes an error's line number the file's.
+    except tomllib.TOMLDecodeError as error:
+        raise ContentError(f"the TOML is invalid: {error}") from None
+    product = _build(QueueProduct, data, slug=slug, answers=answers)
+    settings = {name: _parse_setting(table) for name, table in data.get("settings", {}).items()}
+    preset = _build(Preset, data["preset"]) if "preset" in data else None
     if not (product.docs and product.docs_url.startswith("https://")):
-        raise ValueError(f"{slug}.md needs a version in 'docs' and an https address in 'docs_url'")
+        raise ContentError("the product needs a version in 'docs' and an https address in 'docs_url'")
     if answers and not product.summary:
-        raise ValueError(f"{slug}.md answers the questions, so it needs a 'summary'")
-    return product
+        raise ContentError("the product answers the questions, so it needs a 'summary'")
+    return replace(product, settings=settings, preset=preset)
 
 
-def _parse_setting(auto: Sequence[Any] = (), other_brokers: Sequence[Any] = (), **fields: Any) -> ProductSetting:
-    rules = [AutoRule(**rule) for rule in auto]
-    return ProductSetting(auto=rules, other_brokers=[ProductSetting(**each) for each in other_brokers], **fields)
+def _build(table_class: Callable[..., Table], table: object, **other_fields: Any) -> Table:
+    """Turn a TOML table into an object with the same fields. Raises ContentError for an unknown or missing key."""
+    parameters = inspect.signature(table_class).parameters
+    keys = [key for key in parameters if key not in other_fields]
+    if not isinstance(table, dict):
+        raise ContentError(f"{table!r} must be a table, with keys from: {', '.join(keys)}")
+    for key in table:
+        check_name(key, keys, "key")
+    for key in keys:
+        if key not in table and parameters[key].default is inspect.Parameter.empty:
+            raise ContentError(f"the {table_class.__name__} needs a '{key}'")
+    return table_class(**table, **other_fields)
 
 
-def _parse_answer(slug: str, body: str) -> ProductAnswer:
+def _parse_setting(table: Any) -> ProductSetting:
+    setting = _build(ProductSetting, table)
+    if setting.unit:
+        check_name(setting.unit, ("s", "ms"), "unit")
+    rules = [_build(AutoRule, rule) for rule in setting.auto]
+    return replace(setting, auto=rules, other_brokers=[_parse_setting(each) for each in setting.other_brokers])
+
+
+def _parse_answer(body: str) -> ProductAnswer:
     text, marker, names = body.partition("\nverified:")
     recordings = tuple(names.split())
     if marker and not (recordings and all(map(RECORDING_NAME.fullmatch, recordings))):
-        raise ValueError(f"{slug}.md: 'verified:' must be the last line of an answer and name SYSTEM/SCENARIO")
+        raise ContentError("'verified:' must be the last line of an answer and name SYSTEM/SCENARIO")
     return ProductAnswer(text.strip(), recordings)

@@ -1,9 +1,10 @@
 """Scenario names next to the application's own routes."""
 
-from dataclasses import replace
+from dataclasses import make_dataclass, replace
 
 import pytest
 
+from lessons.authoring import params
 from lessons.catalog import contents
 from webapp.app import SlugConflictError
 from webapp.content import markdown
@@ -31,4 +32,14 @@ def test_a_scenario_with_the_name_of_a_route_is_reported_at_startup(make_app, mo
     monkeypatch.setattr(contents, "pages", lambda: (renamed,))
 
     with pytest.raises(SlugConflictError, match="/redelivery/stream; rename the scenario"):
+        make_app()
+
+
+def test_a_setting_with_the_name_of_a_pages_own_field_is_reported_at_startup(make_app, monkeypatch):
+    chapter = contents.chapter("redelivery")
+    settings = make_dataclass("Settings", [("pace_ms", int, params.duration("1s", label="Pace"))], frozen=True)
+    changed = replace(chapter, scenarios=(replace(chapter.scenarios[0], Params=settings),))
+    monkeypatch.setattr(contents, "pages", lambda: (changed,))
+
+    with pytest.raises(SlugConflictError, match="rename the setting pace_ms"):
         make_app()

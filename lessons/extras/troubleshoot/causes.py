@@ -46,8 +46,10 @@ from dataclasses import dataclass
 from functools import cache
 from urllib.parse import parse_qsl, urlsplit
 
+from lessons import ContentError
+from lessons.authoring.mistakes import check_name, check_unique, located
 from lessons.catalog.excerpts import LESSONS, split_sections
-from lessons.catalog.queue_products import QueueProduct, products
+from lessons.catalog.queue_products import QueueProduct, products, questions
 from lessons.extras.troubleshoot.symptoms import CLUES, SYMPTOMS_BY_SLUG, Symptom
 
 REQUIRED_FIELDS = ("symptoms", "clues", "keywords")
@@ -144,12 +146,16 @@ class Shortlist:
 
 @cache
 def causes() -> tuple[Cause, ...]:
-    """Return every cause, in the order of the file names."""
+    """Return every cause, in the order of the file names. Raises ContentError for an author's mistake."""
     paths = sorted((LESSONS / "extras/troubleshoot/cause_pages").glob("*.md"))
     parsed = []
     for path in paths:
         _sort_prefix, _, slug = path.stem.partition("_")
-        parsed.append(parse_cause(slug, path.read_text(encoding="utf-8")))
+        with located(f"lessons/extras/troubleshoot/cause_pages/{path.name}"):
+            if not slug:
+                raise ContentError("the file must be named like 010_lease-too-short.md")
+            parsed.append(parse_cause(slug, path.read_text(encoding="utf-8")))
+            check_unique([*SYMPTOMS_BY_SLUG, *(cause.slug for cause in parsed)], "page name")
     return tuple(parsed)
 
 
@@ -204,33 +210,37 @@ def stacks() -> dict[str, QueueProduct]:
 
 
 def parse_cause(slug: str, text: str) -> Cause:
-    """Parse a cause's file. Raises ValueError if it doesn't follow the format in the module docstring."""
+    """Parse a cause's file. Raises ContentError if it doesn't follow the format in the module docstring."""
     opening, sections = split_sections(text)
     intro = INTRO.fullmatch(opening)
     if not intro:
-        raise ValueError(f"{slug} must start with a title, a one-line summary and 'name: value' lines")
+        raise ContentError("the file must start with a title, a one-line summary and 'name: value' lines")
     fields = dict(line.split(": ", 1) for line in intro["fields"].splitlines())
-    if fields.keys() - set(OPTIONAL_FIELDS) != set(REQUIRED_FIELDS):
-        required = ", ".join(REQUIRED_FIELDS)
-        optional = ", ".join(OPTIONAL_FIELDS)
-        raise ValueError(f"{slug} must have these fields: {required}. It may also have: {optional}")
-    if tuple(heading for heading, _ in sections) not in (SECTIONS, (*SECTIONS, RULED_OUT_SECTION)):
-        raise ValueError(
-            f"{slug} must have these sections, in order: {', '.join(SECTIONS)}. It may end with: {RULED_OUT_SECTION}"
+    for name in fields:
+        check_name(name, REQUIRED_FIELDS + OPTIONAL_FIELDS, "field")
+    if missing := [name for name in REQUIRED_FIELDS if name not in fields]:
+        raise ContentError(f"the file must also have these fields: {', '.join(missing)}")
+    if "stack" in fields:
+        check_name(fields["stack"], [question.key for question in questions()], "question in queue_questions.md named")
+    headings = tuple(heading for heading, _ in sections)
+    if headings not in (SECTIONS, (*SECTIONS, RULED_OUT_SECTION)):
+        raise ContentError(
+            f"the file must have these sections, in order: {', '.join(SECTIONS)}. "
+            f"It may end with: {RULED_OUT_SECTION}. It has: {', '.join(headings)}"
         )
 
     bodies = dict(sections)
     signs, fix, cost, lines = (bodies[heading] for heading in SECTIONS)
-    settings = _parse_settings(slug, lines)
-    runs = tuple(_parse_run(slug, name, fields[name]) for name in ("broken", "fixed") if name in fields)
+    settings = _parse_settings(lines)
+    runs = tuple(_parse_run(name, fields[name]) for name in ("broken", "fixed") if name in fields)
     if runs and (len(runs) == 1 or runs[0].in_playground != runs[1].in_playground):
-        raise ValueError(f"{slug}: the runs must be two playground URLs or two scenario URLs")
+        raise ContentError("the runs must be two playground URLs or two scenario URLs")
     return Cause(
         slug=slug,
         title=intro["title"],
         summary=intro["summary"],
-        symptoms=tuple(SYMPTOMS_BY_SLUG[name] for name in _parse_list(slug, fields, "symptoms", SYMPTOMS_BY_SLUG)),
-        clues=frozenset(_parse_list(slug, fields, "clues", CLUES)),
+        symptoms=tuple(SYMPTOMS_BY_SLUG[name] for name in _parse_list(fields, "symptoms", SYMPTOMS_BY_SLUG)),
+        clues=frozenset(_parse_list(fields, "clues", CLUES)),
         chapter_url=fields.get("chapter", ""),
         stack_question=fields.get("stack", ""),
         runs=runs,
@@ -242,42 +252,41 @@ def parse_cause(slug: str, text: str) -> Cause:
         price=fields.get("price", ""),
         cost=cost,
         settings=settings,
-        ruled_out=_parse_ruled_out(slug, bodies.get(RULED_OUT_SECTION, ""), dict(settings)),
+        ruled_out=_parse_ruled_out(bodies.get(RULED_OUT_SECTION, ""), dict(settings)),
     )
 
 
-def _parse_run(slug: str, name: str, text: str) -> RunLink:
+def _parse_run(name: str, text: str) -> RunLink:
     if link := LINK.fullmatch(text):
         return RunLink(f"{name.capitalize()}: {link['title']}", link["url"])
-    raise ValueError(f"{slug}: a run must be a link such as [Title](/playground?jobs=3), not {text}")
+    raise ContentError(f"a run must be a link such as [Title](/playground?jobs=3), not {text}")
 
 
-def _parse_settings(slug: str, text: str) -> tuple[tuple[str, str], ...]:
+def _parse_settings(text: str) -> tuple[tuple[str, str], ...]:
     settings: dict[str, str] = {}
     for item in LIST_ITEM.findall(text):
         setting = re.fullmatch(r"- ([^\n]+?): (.+)", item, re.DOTALL)
         if not setting:
-            raise ValueError(f"{slug}: each setting must look like '- Product: text', not {item}")
+            raise ContentError(f"each setting must look like '- Product: text', not {item}")
         name, advice = setting.groups()
         if name in settings:
-            raise ValueError(f"{slug}: {name} is listed twice in the settings")
+            raise ContentError(f"{name} is listed twice in the settings")
         settings[name] = advice.replace("\n  ", "\n\n")
     return tuple(sorted(settings.items(), key=lambda setting: setting[0].lower()))
 
 
-def _parse_ruled_out(slug: str, text: str, with_settings: Collection[str]) -> tuple[tuple[tuple[str, ...], str], ...]:
-    ruled_out = tuple((tuple(names.split(", ")), reason) for names, reason in _parse_settings(slug, text))
-    known = {product.title for product in products()}
+def _parse_ruled_out(text: str, with_settings: Collection[str]) -> tuple[tuple[tuple[str, ...], str], ...]:
+    ruled_out = tuple((tuple(names.split(", ")), reason) for names, reason in _parse_settings(text))
+    known = [product.title for product in products()]
     for title in (title for titles, _ in ruled_out for title in titles):
-        if title not in known:
-            raise ValueError(f"{slug}: “{RULED_OUT_SECTION}” names {title}, which isn't the title of a queue product")
+        check_name(title, known, "queue product")
         if title in with_settings:
-            raise ValueError(f"{slug}: {title} can't have a setting for a cause that doesn't apply to it")
+            raise ContentError(f"{title} can't have a setting for a cause that doesn't apply to it")
     return ruled_out
 
 
-def _parse_list(slug: str, fields: Mapping[str, str], field: str, allowed: Collection[str]) -> list[str]:
+def _parse_list(fields: Mapping[str, str], field: str, allowed: Collection[str]) -> list[str]:
     names = fields[field].split(", ")
     if unknown := [name for name in names if name not in allowed]:
-        raise ValueError(f"{slug}: the {field} must be among {', '.join(allowed)}, not {', '.join(unknown)}")
+        raise ContentError(f"the {field} must be among {', '.join(allowed)}, not {', '.join(unknown)}")
     return names

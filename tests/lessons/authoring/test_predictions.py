@@ -33,5 +33,5 @@ def test_correct_option_is_computed_from_the_run(crash, correct):
     "mistake", [{"answer": lambda run: 3}, {"choices": [QUESTION.choices[1]] * 2}, {"reveal_at": "crash"}]
 )
 def test_inconsistent_question_is_rejected(mistake):
-    with pytest.raises(ValueError, match="receipts"):
+    with pytest.raises(ValueError, match=r"exactly one choice|must come before"):
         resolve_with(**mistake)

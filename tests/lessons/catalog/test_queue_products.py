@@ -46,5 +46,5 @@ def test_verified_marker_is_optional_and_not_part_of_the_text():
     ],
 )
 def test_malformed_product_file_is_rejected(text, message):
-    with pytest.raises(ValueError, match=rf"example\.md.*{message}"):
+    with pytest.raises(ValueError, match=message):
         queue_products.parse_product("example", text)

@@ -5,12 +5,12 @@ from urllib.parse import parse_qsl, urlsplit
 import pytest
 
 from lessons import quiz
+from lessons.authoring.mistakes import located, look_up
 from lessons.authoring.scenes import find_scene
 from lessons.catalog import contents, excerpts
-from lessons.quiz.bank import parse_question
+from lessons.quiz.bank import describe_place
 
 PHONE_COLUMNS = 40
-CHOICE = "Evidence: /retries\n\nWhy?\n\n### Options\n\n- [x] Yes\n- [ ] No\n  Because.\n\n### Explanation\n\nSo.\n"
 
 
 def of_kind(kind):
@@ -51,13 +51,17 @@ def test_plausible_mistake_fails(name, correct, mistake):
 
 
 def test_the_evidence_for_every_question_opens_beside_the_main_path():
+    scenarios = {f"/{scenario.slug}": scenario for scenario in contents.scenarios()}
     for question in quiz.questions().values():
         url = urlsplit(question.evidence)
-        scenario = contents.scenario(url.path.removeprefix("/"))
-        settings = scenario.parse({name: value for name, value in parse_qsl(url.query) if name != "step"})
+        place = describe_place(question.name)
+        with located(place):
+            scenario = look_up(scenarios, url.path, "scenario")
+            settings = scenario.parse({name: value for name, value in parse_qsl(url.query) if name != "step"})
         scene = find_scene(contents.chapter(scenario.chapter_slug).scenes, scenario.play(**vars(settings)))
 
-        assert not scene.advanced, question.name
+        assert not scene.advanced, f'{place}: the evidence must come before "Going further"'
+        assert re.search("step=[a-z]", url.query), f"{place}: the evidence needs a named step, as in ?step=crash"
 
 
 def test_questions_use_only_the_glossary_terms_that_the_main_path_uses():
@@ -115,17 +119,3 @@ def test_correct_option_moves_with_the_seed():
     variants = [quiz.build_question("why-lease", seed) for seed in range(30)]
 
     assert {option.key for question in variants for option in question.options if option.correct} == set("abcd")
-
-
-@pytest.mark.parametrize(
-    ("old", "new", "message"),
-    [
-        ("Evidence", "See", "Evidence"),
-        ("### Options", "### Choices", "sections"),
-        ("[ ]", "[x]", "exactly one"),
-        ("  Because.\n", "", "feedback"),
-    ],
-)
-def test_malformed_question_is_reported_by_name(old, new, message):
-    with pytest.raises(ValueError, match=f"example.*{message}"):
-        parse_question("example", 1, CHOICE.replace(old, new), seed=0)

@@ -5,6 +5,8 @@ import re
 
 import pytest
 
+from lessons import ContentError
+from lessons.authoring.mistakes import check_name, located
 from lessons.catalog import queue_products
 from lessons.catalog.excerpts import read_source
 from lessons.extras.troubleshoot import causes
@@ -90,21 +92,17 @@ def test_every_clue_of_a_cause_can_be_answered():
         assert cause.clues <= {clue for symptom in cause.symptoms for clue in symptom.clues.split()}, cause.slug
 
 
-def test_slugs_are_unique():
-    slugs = [each.slug for each in (*causes.causes(), *SYMPTOMS)]
-    assert len(set(slugs)) == len(slugs)
-
-
-def test_every_cause_names_settings_and_only_questions_that_exist():
-    questions = {question.key for question in queue_products.questions()} | {""}
-    assert [cause.slug for cause in causes.causes() if cause.stack_question not in questions] == []
+def test_every_cause_names_settings():
     assert [cause.slug for cause in causes.causes() if len(cause.settings) < 2] == []
 
 
 def test_every_line_is_for_a_registered_product_or_a_tool_that_is_not_a_queue():
-    tools = {"APScheduler", "Docker Compose", "Kubernetes", "PostgreSQL", "Redis", "SQLAlchemy", "Stripe"}
-    names = {name for cause in causes.causes() for name, _ in cause.settings}
-    assert names - {product.title for product in queue_products.products()} == tools
+    tools = ["APScheduler", "Docker Compose", "Kubernetes", "PostgreSQL", "Redis", "SQLAlchemy", "Stripe"]
+    titles = [product.title for product in queue_products.products()]
+    for cause in causes.causes():
+        with located(f"lessons/extras/troubleshoot/cause_pages/*_{cause.slug}.md"):
+            for name, _ in cause.settings:
+                check_name(name, titles + tools, "queue product, or tool in this test, named")
 
 
 def test_a_line_for_a_tool_links_to_its_documentation():
@@ -168,7 +166,9 @@ def test_celery_has_a_separate_paragraph_for_each_broker():
     ("old", "new", "message"),
     [
         ("# The worker", "The worker", "must start with a title"),
-        ("stack: ", "stak: ", "must have these fields"),
+        ("stack: ", "stak: ", 'field "stak". Use one of: .*stack'),
+        ("stack: ", "stack: x", '"x.*Use one of: claim'),
+        ("clues: ", "show: ", "must also have these fields: clues"),
         ("## The fix", "## Fix", "must have these sections"),
         ("symptoms: ran-twice", "symptoms: exploded", "symptoms must be among"),
         ("clues: crash", "clues: crsh", "clues must be among .* not crsh"),
@@ -177,10 +177,15 @@ def test_celery_has_a_separate_paragraph_for_each_broker():
         ("fixed: ", "show: ", "two playground URLs or two scenario URLs"),
         ("- SQS: ", "- SQS ", "each setting"),
         ("- SQS: ", "- Celery: ", "Celery is listed twice"),
-        ("- Temporal: ", "- Sidekick: ", "Sidekick, which isn't the title"),
+        ("- Temporal: ", "- Sidekick: ", '"Sidekick". Use one of: .*Sidekiq'),
         ("- Temporal: ", "- Oban, SQS: ", "SQS can't have a setting"),
     ],
 )
-def test_a_malformed_file_is_rejected_with_its_name(old, new, message):
-    with pytest.raises(ValueError, match=f"my-cause.*{message}"):
-        causes.parse_cause("my-cause", EXAMPLE.replace(old, new, 1))
+def test_a_malformed_file_is_rejected_with_its_name(old, new, message, tmp_path, monkeypatch):
+    file = "extras/troubleshoot/cause_pages/010_my-cause.md"
+    (tmp_path / file).parent.mkdir(parents=True)
+    (tmp_path / file).write_text(EXAMPLE.replace(old, new, 1), encoding="utf-8")
+    monkeypatch.setattr(causes, "LESSONS", tmp_path)
+
+    with pytest.raises(ContentError, match=f"lessons/{file}: .*{message}"):
+        causes.causes.__wrapped__()
