@@ -7,6 +7,7 @@ import pytest
 from tests.benchmarks.servers import find_nginx
 from tests.markup import parse_html
 from tests.tiers import skip_or_fail
+from tests.webapp.links import LinkChecker
 from webapp import create_app
 
 
@@ -43,6 +44,11 @@ def soup(app):
         return parse_html(response.text)
 
     return get
+
+
+@pytest.fixture(scope="module")
+def link_checker(app):
+    return LinkChecker(app)
 
 
 @pytest.fixture

@@ -7,6 +7,7 @@ import pytest
 from lessons.build_it.promises import promises_of
 from lessons.build_it.report import check
 from lessons.build_it.reviews import REVIEWS
+from lessons.catalog.excerpts import LESSONS
 
 
 class Bug(NamedTuple):
@@ -49,6 +50,14 @@ BUGS = {
 }
 
 each_review = pytest.mark.parametrize("review", REVIEWS, ids=lambda review: review.name)
+
+
+def test_reviews_are_numbered_in_order_and_cover_every_diff():
+    file = "lessons/build_it/reviews/__init__.py"
+    diffs = {path.stem for path in LESSONS.glob("build_it/reviews/*.diff")}
+
+    assert [review.number for review in REVIEWS] == list(range(1, len(REVIEWS) + 1)), f"{file}: count from 1, in order"
+    assert {review.name for review in REVIEWS} == diffs, f"{file}: each .diff file needs an entry"
 
 
 @each_review

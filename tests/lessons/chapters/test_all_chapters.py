@@ -10,6 +10,7 @@ from hypothesis import given, reject, settings
 from hypothesis import strategies as st
 
 from lessons.authoring import params
+from lessons.authoring.mistakes import located
 from lessons.authoring.scenario import Run
 from lessons.catalog import contents, excerpts
 from lessons.chapters.c98_recap.settings import ShopSettings
@@ -66,7 +67,8 @@ def test_the_run_with_the_expected_output_calls_the_functions_that_its_chapter_t
 def test_comparison_sets_a_bad_outcome_against_a_good_one(chapter):
     def status(side):
         scenario = chapter.scenario(side.scenario)
-        return scenario.play(**vars(scenario.parse(side.settings))).outcome().status
+        with located(f"lessons/{chapter.folder}/scenarios.py, in COMPARISON"):
+            return scenario.play(**vars(scenario.parse(side.settings))).outcome().status
 
     assert (status(chapter.comparison.broken), status(chapter.comparison.fixed)) == ("bad", "good")
 
@@ -201,4 +203,6 @@ def test_many_allowed_settings_run_and_draw(scenario):
 
 
 def test_the_chapters_take_about_an_hour():
-    assert 55 <= sum(chapter.minutes for chapter in contents.lesson() if chapter.number) <= 65
+    minutes = sum(chapter.minutes for chapter in contents.chapters())
+
+    assert 55 <= minutes <= 65, 'to make room, move a scene under "Going further" or to an optional page'

@@ -7,6 +7,7 @@ import pytest
 
 from lessons.authoring import params
 from lessons.authoring.diagram import Action, Box, Card
+from lessons.authoring.mistakes import located
 from lessons.catalog import contents
 from tests.lessons.chapters.helpers import find_cramped_boxes, find_faults, variants
 
@@ -16,8 +17,9 @@ ROW = Card("1001")
 @pytest.mark.parametrize("scenario", contents.scenarios(), ids=lambda scenario: scenario.slug)
 def test_no_card_overflows_its_box_and_no_table_hides_all_its_rows(scenario):
     faults = []
-    for settings in dict.fromkeys(variants(scenario)):
-        faults += find_cramped_boxes(scenario.play(**vars(settings)))
+    with located(f"lessons/{contents.chapter_of(scenario).folder}"):
+        for settings in dict.fromkeys(variants(scenario)):
+            faults += find_cramped_boxes(scenario.play(**vars(settings)))
 
     assert not faults, "\n".join(faults)
 

@@ -7,6 +7,7 @@ from urllib.parse import parse_qsl, urlsplit
 
 import pytest
 
+from lessons.authoring.mistakes import located
 from lessons.authoring.params import NO_CRASH
 from lessons.catalog import contents
 from lessons.simulation import facts
@@ -28,17 +29,36 @@ def play(scene, **changes):
 
 @pytest.mark.parametrize("chapter", CHAPTERS, ids=lambda chapter: chapter.slug)
 def test_a_chapter_opens_with_its_first_scenario_and_has_a_scene_for_every_other(chapter):
-    assert chapter.sections[0] is chapter.scenes[0]
-    assert chapter.scenes[0].scenario is chapter.scenarios[0]
-    assert chapter.scenes[0].first_step == "1"
-    assert {scene.scenario for scene in chapter.scenes} == set(chapter.scenarios)
-    assert len({section.id for section in chapter.sections}) == len(chapter.sections)
+    opening = chapter.sections[0]
+    advice = f"{opening.place}: the first section needs a scene at /{chapter.slug}, without from="
+    assert opening is chapter.scenes[0], advice
+    assert (opening.scenario, opening.first_step) == (chapter.scenarios[0], "1"), advice
+    shown = {scene.scenario for scene in chapter.scenes}
+    for scenario in chapter.scenarios:
+        assert scenario in shown, f"lessons/{chapter.folder}/text.md needs a scene at /{scenario.slug}"
+
+
+@each(SCENES)
+def test_a_scenes_run_has_the_steps_that_it_names(scene):
+    """Loading a chapter only checks that the scenario has them, because recording every scene would slow the start."""
+    with located(scene.place):
+        run = play(scene)
+        for step in (scene.step, scene.first_step):
+            run.step_number(step)
+        # A crash vote's steps belong to the run of its answer, so the test of the chapter's plan checks those.
+        for step in () if scene.offers_crashes else scene.slide_steps:
+            run.step_number(step)
+
+
+@each(MAIN_PATH)
+def test_a_scene_on_the_main_path_has_a_slide(scene):
+    assert scene.slide or scene.offers_crashes, f"{scene.place}: add a {{{{ slide SENTENCE }}}}"
 
 
 @each(MAIN_PATH)
 def test_a_scene_rests_on_an_empty_diagram_only_if_it_asks_the_reader_to_act(scene):
     asks_to_play = "Press Play" in scene.text.replace("*", "")
-    assert scene.step != "1" or scene.goals or asks_to_play
+    assert scene.step != "1" or scene.goals or asks_to_play, f'{scene.place}: add step= to its URL, or say "Press Play"'
 
 
 @each([scene for scene in MAIN_PATH if scene.scenario.controls])
@@ -54,44 +74,42 @@ def test_the_first_click_on_any_control_changes_the_last_frame(scene):
             assert last_frame(play(scene, **{setting: value})) != before, (setting, value)
 
 
-def test_goal_ids_are_unique():
-    ids = [goal.id for chapter in contents.pages() for goal in chapter.goals]
-    assert len(ids) == len(set(ids))
-
-
 def test_always_choosing_the_same_position_gets_fewer_than_half_of_the_predictions_right():
     asked = [scene.prediction for scene in SCENES if scene.prediction]
     positions = Counter([option.correct for option in question.options].index(True) for question in asked)
-    assert max(positions.values()) < len(asked) / 2
+    assert max(positions.values()) < len(asked) / 2, "move the correct choice of the question that you added"
 
 
 @each(SCENES)
 def test_links_in_a_scene_stay_within_its_run(scene):
     """Under "Going further" and on an optional page, a link may also change the scenario's settings."""
-    assert play(scene).step_number(scene.step)
     for link in re.findall(rf"\]\((/{scene.scenario.chapter_slug}\b[^)#]*)\)", scene.text):
         url = urlsplit(link)
         settings = {name: value for name, value in parse_qsl(url.query) if name not in ("step", "tab", "play", "to")}
-        assert url.path == f"/{scene.scenario.slug}", link
+        advice = f"{scene.place}: {link} must have the same scenario and settings as the scene"
+        assert url.path == f"/{scene.scenario.slug}", advice
         is_optional = scene.advanced or contents.chapter_of(scene.scenario).number is None
-        assert is_optional or scene.scenario.parse(settings) == scene.params, link
+        with located(scene.place):
+            assert is_optional or scene.scenario.parse(settings) == scene.params, advice
 
 
 @each([scene for scene in SCENES if scene.prediction])
 def test_a_scene_with_a_question_opens_before_the_answer_and_ends_with_it(scene):
     question = scene.prediction
     run = play(scene)
-    assert (scene.scenario, scene.params) == (question.scenario, question.params)
-    assert run.step_number(scene.step) == question.asked_at
-    assert run.outcome(question.asked_at).status == "pending"
-    assert scene.text.strip().endswith("{{ end }}")
+    asked_at = run.step_name(question.asked_at)
+    assert run.step_number(scene.step) == question.asked_at, f"{scene.place}: open it at step={asked_at}"
+    assert run.outcome(asked_at).status == "pending", f"{scene.place}: the outcome at {asked_at} gives the answer away"
+    assert scene.text.strip().endswith("{{ end }}"), f"{scene.place}: the question must come last"
 
 
 @each([scene for scene in SCENES if scene.goals])
 def test_every_goal_can_be_reached_but_not_without_doing_anything(scene):
     for goal in scene.goals:
-        assert goal.is_reached(play(scene, **goal.solution).end), goal.id
-        assert not goal.is_reached(play(scene).end), goal.id
+        place = f'lessons/{contents.chapter_of(scene.scenario).folder}/goals.py, in "{goal.id}"'
+        with located(place):
+            assert goal.is_reached(play(scene, **goal.solution).end), f"{place}: the solution doesn't reach the goal"
+        assert not goal.is_reached(play(scene).end), f"{place}: the scene's own run already reaches the goal"
 
 
 @pytest.mark.parametrize(

@@ -9,6 +9,8 @@ from collections.abc import Iterator
 import pytest
 from markupsafe import Markup
 
+from lessons.authoring.mistakes import located
+from lessons.catalog import contents, excerpts
 from tests.lessons.chapters.test_snapshots import TextFile
 from webapp.classroom import lesson_plans, plan_library
 from webapp.classroom.models import PlanItem
@@ -39,8 +41,20 @@ def describe_item(item: PlanItem) -> Iterator[str]:
     yield ""
 
 
+def describe_source(name: str) -> str:
+    """Return the file in which an author can fix a plan."""
+    if name in plan_library.read_bundled_plans():
+        return f"lessons/plans/{name}.md"
+    folder = contents.chapter(name).folder
+    if (excerpts.LESSONS / folder / "plan.md").exists():
+        return f"lessons/{folder}/plan.md"
+    return f"lessons/{folder}/text.md, in the plan that is made from it"
+
+
 @pytest.mark.parametrize("name", PLANS)
 def test_plan(name, snapshot):
-    lines = [line for item in lesson_plans.parse(PLANS[name]).items for line in describe_item(item)]
+    with located(describe_source(name)):
+        plan = lesson_plans.parse(PLANS[name])
+    lines = [line for item in plan.items for line in describe_item(item)]
 
     assert "\n".join(lines) == snapshot(extension_class=TextFile)

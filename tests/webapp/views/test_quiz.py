@@ -134,10 +134,3 @@ def test_attempt_with_a_removed_question_is_readable_but_not_resumed(client, mon
     assert [client.get(url).status_code for url in ("/quiz/1", "/quiz/1/1")] == [200, 200]
     assert client.post("/quiz/1/1", data={"answer": "a"}).status_code == 400
     assert client.post("/quiz").location == "/quiz/2/1"
-
-
-def test_every_evidence_link_opens_a_named_step(client):
-    urls = {question.evidence for question in quiz.questions().values()}
-
-    assert [url for url in urls if not url.partition("step=")[2][:1].isalpha()] == []
-    assert [url for url in urls if client.get(url).status_code != 200] == []
