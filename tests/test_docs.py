@@ -9,8 +9,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from lessons.chapters.c05_redelivery import diagram, programs, scenarios
-from lessons.simulation import facts
+from lessons.authoring.predictions import resolve
+from lessons.authoring.scenes import parse_sections
+from lessons.chapters.c05_redelivery import diagram, programs, questions, scenarios
 from tests.lessons.chapters.helpers import find_cramped_boxes
 from webapp import create_app
 from webapp.stage.svg import render_picture
@@ -33,10 +34,15 @@ def test_the_example_of_a_page_level_test_passes(tmp_path, monkeypatch):
 
 
 def paste(code, module):
-    """Return the names that a module would have with `code` added. Fail if the code replaces one of them."""
+    """Return the names that a module would have with `code` added. Fail if the code replaces one of them.
+
+    An author who has followed the guide already has all of the example's names, and that isn't a clash.
+    """
     names = dict(vars(module))
     exec(code, names)
-    assert [name for name, value in vars(module).items() if names[name] is not value] == []
+    replaced = [name for name, value in vars(module).items() if names[name] is not value]
+    is_pasted_already = names.keys() == vars(module).keys()
+    assert is_pasted_already or replaced == []
     return names
 
 
@@ -50,15 +56,25 @@ def example_scenario():
     return names["RESTART"]
 
 
-def test_the_example_of_a_scenario_runs_without_replacing_any_of_its_chapters_code(example_scenario):
-    assert len(example_scenario.play().end.steps(facts.SideEffect)) == 2
+def test_the_examples_of_a_scenario_a_question_and_a_scene_fit_together(example_scenario):
+    guide = read("docs/authoring.md")
+    code = re.search(r"### Predictions.*?```python\n(.*?)```", guide, re.DOTALL)[1]
+    text = re.search(r"### Scenes.*?```markdown\n(.*?)```", guide, re.DOTALL)[1]
+    scenario = replace(example_scenario, slug="redelivery/restart")
+    question = eval(code, vars(questions))
+
+    (scene,) = parse_sections("text.md", text, [scenario], [question.name], [])
+    prediction = resolve(question, scenario)
+
+    assert (question.scenario, prediction.params) == (scenario.name, scene.params)
+    assert scene.step == question.ask_at
 
 
 def test_the_example_of_a_diagram_has_room_for_the_example_of_a_scenario(example_scenario):
     section = read("docs/authoring.md").partition("### Diagrams")[2]
     code = re.search(r"```python\n(.*?)```", section, re.DOTALL)[1]
     draw = paste(code, diagram)["draw_restart"]
-    run = replace(example_scenario, diagram=draw).play()
+    run = replace(example_scenario, diagram=draw).play(crash="before-ack")
 
     assert find_cramped_boxes(run) == []
     assert "duplicate" in render_picture(draw(run.end), "wide")
