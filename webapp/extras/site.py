@@ -2,9 +2,6 @@
 
 from flask import Flask
 
-from lessons.catalog.queue_products import products
-from lessons.extras.playground.presets import check_product
-from lessons.extras.troubleshoot.causes import causes
 from webapp.extras.playground import views as playground
 from webapp.extras.real_queues import views as real_queues
 from webapp.extras.troubleshoot import views as troubleshoot
@@ -12,13 +9,7 @@ from webapp.extras.troubleshoot.search import search_with_causes
 
 
 def install(app: Flask) -> None:
-    """Add the extras' pages, and replace the lesson's search with one that also finds them.
-
-    Raises ContentError for a mistake in a cause or a queue product, so that an author hears of it at the start.
-    """
-    causes()
-    for product in products():
-        check_product(product)
+    """Add the extras' pages, and replace the lesson's search with one that also finds them."""
     app.register_blueprint(playground.bp)
     app.register_blueprint(real_queues.bp)
     app.register_blueprint(troubleshoot.bp)

@@ -393,6 +393,20 @@ def test_the_command_prints_a_mistake_without_a_traceback(lesson, start, capsys,
     assert line.startswith(f"queue-lab: lessons/{TEXT}")
 
 
+def test_the_development_server_finds_no_mistake_in_the_real_lesson(start, capsys, tmp_path):
+    start(["--dev", "--database", str(tmp_path)])
+
+    assert capsys.readouterr().err == ""
+
+
+def test_the_development_server_also_checks_what_pages_load_later(lesson, start, capsys):
+    edit(lesson, TEXT, "settings.py checkout", "settings.py check_out")
+
+    start(["--dev"])
+
+    assert capsys.readouterr().err.startswith(f"queue-lab: lessons/{TEXT}")
+
+
 @pytest.mark.parametrize(("bug", "error"), [('int("two")', ValueError), ('{}["two"]', KeyError)])
 @pytest.mark.parametrize("args", [[], ["run", "example"]])
 def test_a_bug_in_an_authors_python_keeps_its_traceback(lesson, start, args, bug, error):
