@@ -41,12 +41,12 @@ class HeldScene:
         self.page.wait_for_function(has_scrolled)
         wait_for_scrolling(self.page)
 
-    def scroll_to(self, heading):
-        """Scroll until a heading is near the top of the window, and return its position."""
+    def scroll_to(self, element):
+        """Scroll until an element is near the top of the window, and return its position."""
         self.page.mouse.wheel(0, 1)  # so that a click is no longer the learner's last input
-        heading.evaluate("heading => scrollBy(0, heading.getBoundingClientRect().top - 110)")
+        element.evaluate("element => scrollBy(0, element.getBoundingClientRect().top - 110)")
         self.page.wait_for_timeout(300)  # longer than the page's own SETTLE_MS
-        return heading.bounding_box()["y"]
+        return element.bounding_box()["y"]
 
     def press_continue(self):
         self.scene.get_by_role("link", name="Continue").click()
@@ -121,6 +121,18 @@ def test_a_late_result_does_not_move_the_text_being_read(open_page, viewport, id
 
     expect(held.message).not_to_be_empty()
     assert heading.bounding_box()["y"] == pytest.approx(top, abs=2)
+
+
+def test_on_a_phone_the_text_below_a_playing_run_stays_still_with_scroll_anchoring(open_page):
+    held = HeldScene(open_page, "/redelivery", "slow-jobs", PHONE)
+    held.start_run(ANSWER)
+    scene = held.scene.locator("+ .scene")
+    top = held.scroll_to(scene)  # The end of the log is still on the screen.
+
+    held.finish_run()
+
+    expect(held.message).not_to_be_empty()
+    assert scene.bounding_box()["y"] == pytest.approx(top, abs=2)
 
 
 def test_an_answer_that_arrives_late_does_not_move_the_text_being_read(open_page):
