@@ -58,6 +58,19 @@ def test_a_check_shows_its_verdict_and_the_run_that_failed(open_page):
     expect(page.get_by_test_id("log")).to_contain_text("Worker A crashes")
 
 
+def test_a_check_during_playback_does_not_ask_for_a_step_of_the_old_run(open_page):
+    page = open_page("/build")
+    run_code(page)
+    write_code(page, "def (:")
+    page.get_by_role("button", name="Watch it").click()
+    expect(page.get_by_test_id("play")).to_have_text("Pause")
+
+    run_code(page)
+
+    expect(page.locator("#result")).to_have_attribute("data-status", "error")
+    assert page.locator("#status").text_content() == ""
+
+
 def test_learner_watches_a_failure_fixes_it_and_carries_the_code_on(open_page, violations):
     page = open_page("/build")
     result = page.get_by_role("region", name="Result")
