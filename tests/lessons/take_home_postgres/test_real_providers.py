@@ -154,7 +154,7 @@ def test_order_that_is_deleted_during_its_charge_is_logged_and_not_reported_as_p
 
     assert response.status_code == 409
     assert "Contact us" in response.json["error"]
-    assert "order 1 is missing" in caplog.text
+    assert "order 1 (customer 7) won't ship" in caplog.text
     assert_nothing_ships(providers)
 
 
@@ -220,7 +220,7 @@ def test_operator_finds_and_finishes_a_charged_order_as_the_readme_says(provider
     assert intent["status"] == "succeeded"
 
     with connect(os.environ["DATABASE_URL"]) as db:
-        shop.record_payment(db, {"order_id": 1})
+        shop.record_payment(db, {"order_id": 1, "customer_id": 7})
 
     assert_one_charge_and_parcel(providers)
 

@@ -110,7 +110,7 @@ def test_order_that_was_charged_and_abandoned_can_be_finished_once(db):
 def test_payment_does_not_count_for_another_order_that_took_its_id_during_the_charge(db, status):
     card = Provider(after=[lambda: db.execute("UPDATE orders SET customer_id = 8, status = %s", [status])])
 
-    with pytest.raises(InvalidOrder, match="order 1001 is missing"):
+    with pytest.raises(InvalidOrder, match="holds a different order"):
         shop.pay(db, card, ORDER)
 
     assert (column(db, "SELECT status FROM orders"), column(db, "SELECT id FROM outbox")) == ([status], [])
