@@ -322,10 +322,6 @@ def find_mistake():
     return str(error.value)
 
 
-def test_the_real_lesson_quotes_only_code_that_exists():
-    contents.check_quotes()
-
-
 @pytest.mark.usefixtures("lesson")
 def test_the_lesson_without_a_mistake_loads():
     assert [len(loaded) for loaded in load()] == [2, 1, 1, 1]
@@ -399,12 +395,16 @@ def test_the_development_server_finds_no_mistake_in_the_real_lesson(start, capsy
     assert capsys.readouterr().err == ""
 
 
-def test_the_development_server_also_checks_what_pages_load_later(lesson, start, capsys):
-    edit(lesson, TEXT, "settings.py checkout", "settings.py check_out")
+@pytest.mark.parametrize(
+    ("file", "old", "new"),
+    [(TEXT, "settings.py checkout", "settings.py check_out"), (TASK, "## Hints", "## Tips"), (QUIZ, "Evidence", "URL")],
+)
+def test_the_development_server_also_checks_what_pages_load_later(lesson, start, capsys, file, old, new):
+    edit(lesson, file, old, new)
 
     start(["--dev"])
 
-    assert capsys.readouterr().err.startswith(f"queue-lab: lessons/{TEXT}")
+    assert capsys.readouterr().err.startswith(f"queue-lab: lessons/{file}")
 
 
 @pytest.mark.parametrize(("bug", "error"), [('int("two")', ValueError), ('{}["two"]', KeyError)])

@@ -5,6 +5,8 @@ import pytest
 from lessons import ContentError
 from lessons.catalog.queue_products import parse_product
 from lessons.extras.playground.presets import check_product
+from lessons.extras.troubleshoot.causes import causes
+from webapp import cli
 
 EXAMPLE = """+++
 title = "Example"
@@ -38,3 +40,12 @@ def test_a_mistake_names_the_products_file(old, new, message):
 
     with pytest.raises(ContentError, match=rf"lessons/queue_products/example\.md: .*{message}"):
         check_product(product)
+
+
+def test_the_development_server_checks_the_products(monkeypatch):
+    product = parse_product("example", EXAMPLE.replace("lease =", "leese ="))
+    causes()  # They name the real products, so load them first.
+    monkeypatch.setattr("lessons.catalog.queue_products.products", lambda: [product])
+
+    with pytest.raises(ContentError, match="leese"):
+        cli.check_content()
