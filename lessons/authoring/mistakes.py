@@ -24,12 +24,7 @@ Value = TypeVar("Value")
 
 
 class UnknownNameError(ContentError, LookupError):
-    """The content refers to something that doesn't exist. `kind` says what it should be, such as "step"."""
-
-    def __init__(self, kind: str, name: object, known: Iterable[str]) -> None:
-        names = ", ".join(known)
-        advice = f"Use one of: {names}" if names else "There are none to choose from"
-        super().__init__(f'there is no {kind} "{name}". {advice}')
+    """The content refers to something that doesn't exist."""
 
 
 class LocatedError(ContentError):
@@ -51,10 +46,17 @@ def located(place: str) -> Iterator[None]:
         raise LocatedError("\n".join(f"{place}: {line}" for line in str(error).splitlines())) from None
 
 
+def unknown_name(name: object, known: Iterable[str], kind: str) -> UnknownNameError:
+    """Return the error for a name that isn't one of the `known` names. `kind` says what it names, such as "step"."""
+    names = ", ".join(known)
+    advice = f"Use one of: {names}" if names else "There are none to choose from"
+    return UnknownNameError(f'there is no {kind} "{name}". {advice}')
+
+
 def check_name(name: object, known: Collection[str], kind: str) -> None:
     """Raise UnknownNameError unless `name` is one of the `known` names."""
     if name not in known:
-        raise UnknownNameError(kind, name, known)
+        raise unknown_name(name, known, kind)
 
 
 def look_up(known: Mapping[str, Value], name: str, kind: str) -> Value:

@@ -84,5 +84,5 @@ def _parse_name(line: str) -> str:
     form = look_up(FORMS, name, "directive")
     directive = re.fullmatch(rf"\{{\{{ {name}{form.arguments} \}}\}}", line)
     if not directive or line.count("{{") > 1:
-        raise ContentError(f'write {form.example} on a line of its own and with the same spaces, not "{line}"')
+        raise ContentError(f'write {form.example} on a line of its own, spaced exactly like that, not "{line}"')
     return name

@@ -107,8 +107,9 @@ def _vary(text: str, setting: str | None, random: Random) -> str:
 
 def _parse_options(text: str, random: Random) -> tuple[Option, ...]:
     if stray := OPTION.sub("", text).strip():
+        line = stray.splitlines()[0]
         raise ContentError(
-            f'start an option with "- [ ] " or "- [x] ", and indent its feedback, unlike "{stray.splitlines()[0]}"'
+            f'"{line}" isn\'t an option. Start an option with "- [ ] " or "- [x] ", and indent its feedback'
         )
     found = OPTION.findall(text)
     random.shuffle(found)  # Shuffle before assigning the keys a, b and c, so that a key doesn't give the answer away.

@@ -43,7 +43,7 @@ def duration_to_text(ms: int) -> str:
     """Return the shortest exact form that `parse_duration` accepts: "30s", "15m", "1500ms"."""
     if ms == 0:
         return "0s"
-    unit = next(unit for unit, size in UNITS_MS.items() if ms % size == 0)
+    unit = next((unit for unit, size in UNITS_MS.items() if ms % size == 0), "ms")
     return f"{ms // UNITS_MS[unit]}{unit}"
 
 

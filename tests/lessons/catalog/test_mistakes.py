@@ -209,6 +209,7 @@ EDITS = [
     (QUESTIONS, '"other"', '"main"', ['scene "Second"', "scenario='other'"]),
     (QUESTIONS, 'settings={"lease_ms": 5_000},', "", ['scene "Second"', "settings={'lease_ms': 5000}"]),
     (QUESTIONS, '"lease_ms"', '"lease"', ['setting "lease"', "lease_ms"]),
+    (QUESTIONS, "5_000", "1500.5", ["lease_ms can't be 1500.5", "30000"]),
     (QUESTIONS, "5_000", '"5s"', ["lease_ms can't be '5s'", "30000"]),
     (QUESTIONS, '"lease_ms": 5_000', '"crash": "befor-ack"', ["before-ack", 'not "befor-ack"']),
     (QUESTIONS, 'ask_at="crash"', 'ask_at="crsh"', ['"crsh"', "claim, crash, last"]),
