@@ -31,6 +31,7 @@ FORMS = {
     "crash-table": Form("{{ crash-table }}"),
     "here": Form("{{ here }}"),
 }
+LOOKS_LIKE_DIRECTIVE = re.compile(r"\{\{|^\{ [a-z].* \}\}$")  # The second form lacks one of its opening braces.
 CODE_SPAN = re.compile("`[^`]*`")
 
 
@@ -40,7 +41,7 @@ def check_directives(file: str, has_stage: bool = False) -> None:
     for number, line in _read_prose(file):
         if has_stage and unclosed and HEADING.match(line):
             break  # Each section is rendered by itself, so a later section can't close the block.
-        if not re.search(r"\{\{|\}\}", CODE_SPAN.sub("", line)):
+        if not LOOKS_LIKE_DIRECTIVE.search(CODE_SPAN.sub("", line)):
             continue
         with located(f"lessons/{file}:{number}"):
             name = _parse_name(line)

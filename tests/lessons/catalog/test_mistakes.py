@@ -19,6 +19,7 @@ from lessons.catalog import contents, excerpts, exercises, queue_products
 from lessons.quiz import bank
 from webapp import cli, dev_server
 from webapp.classroom.chapter_plans import write_plan
+from webapp.content.scenes import opening_view
 
 INIT = "chapters/c50_example/__init__.py"
 TEXT = "chapters/c50_example/text.md"
@@ -43,7 +44,7 @@ A summary.
 {{ slide One idea. }}
 {{ steps claim last }}
 
-The worker [claims the job](/example?crash=none&step=claim). Jinja writes `{{ name }}`.
+The worker [claims the job](/example?crash=none&step=claim). Jinja writes `{{ name }}`, and JSON {"a": {"b": 1}}.
 
 {{ code settings.py checkout body }}
 {{ goals twice }}
@@ -183,6 +184,10 @@ EDITS = [
     (TEXT, "from=claim&step=last }}\n{{ slide One idea. }}", "step=1 }}\n{{ scene /example }}", ['one "scene"']),
     (TEXT, "goals twice", "goals twise", ['goal "twise"', "twice"]),
     (TEXT, "question how-many", "question how-much", ['question "how-much"', "how-many"]),
+    (TEXT, "{{ crash-here }}", "{{ crash-table }}", ["crash-table", "only be used in the recap"]),
+    (TEXT, "{{ crash-here }}", "{ crash-here }}", ["write {{ crash-here }}"]),
+    (TEXT, "## Takeaway", "## Going Further", ['as "Going further"']),
+    (SCENARIOS, "first(facts.Claimed)", "first(facts.Claimed, jb=1)", ['field of Claimed named "jb"', "job"]),
     (TEXT, "{{ crash-here }}", "{{ fix-it }}", ["fix-it", "Puzzle.setting"]),
     (TEXT, "## Takeaway", "## Fix\n{{ scene /example/fix }}\n{{ crash-here }}", ["crash-here", "params.crash_point"]),
     (TEXT, "## Takeaway", "## Takeaway\n{{ slide Alone. }}", ['"Takeaway"', "{{ scene URL }}", "slide"]),
@@ -209,6 +214,7 @@ EDITS = [
     (QUESTIONS, '"other"', '"main"', ['scene "Second"', "scenario='other'"]),
     (QUESTIONS, 'settings={"lease_ms": 5_000},', "", ['scene "Second"', "settings={'lease_ms': 5000}"]),
     (QUESTIONS, '"lease_ms"', '"lease"', ['setting "lease"', "lease_ms"]),
+    (QUESTIONS, "facts.SideEffect", 'facts.SideEffect, type="receipt"', ['named "type"', "kind"]),
     (QUESTIONS, "5_000", "1500.5", ["lease_ms can't be 1500.5", "30000"]),
     (QUESTIONS, "5_000", '"5s"', ["lease_ms can't be '5s'", "30000"]),
     (QUESTIONS, '"lease_ms": 5_000', '"crash": "befor-ack"', ["before-ack", 'not "befor-ack"']),
@@ -361,6 +367,14 @@ def test_a_step_that_only_other_settings_have_is_reported_once_the_scene_has_run
 
     with pytest.raises(ContentError, match=f'lessons/{TEXT}, under "First": .*"release". Use one of: claim, last'):
         write_plan(replace(chapter, sections=(scene,)))
+
+
+def test_a_from_step_that_the_run_does_not_reach_is_reported_when_its_page_opens(lesson):
+    edit(lesson, TEXT, "from=claim", "from=release")
+    scene = contents.chapter("example").scenes[0]
+
+    with pytest.raises(ContentError, match=f'lessons/{TEXT}, under "First": .*"release"'):
+        opening_view(scene)
 
 
 @pytest.mark.parametrize(
