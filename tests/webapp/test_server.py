@@ -86,6 +86,23 @@ def test_first_signal_lets_requests_finish_and_second_stops_at_once(start_server
     assert process.stderr.read() == ""
 
 
+@pytest.mark.parametrize(("action", "stops"), [("SIG_DFL", True), ("SIG_IGN", False)], ids=["terminal", "nohup"])
+def test_sighup_stops_the_server_once_requests_finish_unless_it_was_ignored(start_server, action, stops):
+    process, port = start_server(f"import signal; signal.signal(signal.SIGHUP, signal.{action})")
+    connections = [request(port, 0.5), request(port, 1)]
+    for connection in connections:
+        connection.recv(1)
+
+    for connection in connections:  # Closing a terminal can send the signal twice.
+        process.send_signal(signal.SIGHUP)
+        assert b"finished" in read_all(connection)
+
+    if stops:
+        assert process.wait(timeout=20) == 0
+    else:
+        assert b"finished" in read_all(request(port, 0))
+
+
 def test_misbehaving_clients_cause_no_errors(start_server):
     process, port = start_server("server.IDLE_TIMEOUT_S = 0.5")
     for connection in (send(port, b""), send(port, b"GET / HTTP/1.1\r\nHo"), request(port, 0.1)):

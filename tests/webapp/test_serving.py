@@ -3,9 +3,11 @@
 import asyncio
 import json
 import os
+import pickle
 import signal
 import socket
 import subprocess
+import sys
 import time
 from contextlib import closing, suppress
 from http.client import HTTPConnection
@@ -107,6 +109,28 @@ def test_a_run_that_outlasts_sigterm_gets_a_503(start_server, tmp_path):
 
     with start_server(str(tmp_path)) as server:
         assert asyncio.run(stop_during_a_run(server)) == 503
+
+
+@pytest.mark.parametrize("signal_number", [signal.SIGINT, signal.SIGHUP], ids=["SIGINT", "SIGHUP"])
+def test_a_worker_leaves_the_terminals_signals_to_the_server(signal_number):
+    call = pickle.dumps((signal.raise_signal, (signal_number,), 60))
+    command = [sys.executable, "-m", "webapp.runs.worker_main"]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as worker:
+        worker.stdin.write(call)
+        worker.stdin.flush()
+
+        assert worker.wait(timeout=60) == 0
+
+
+def test_a_closed_terminal_leaves_all_the_data_in_the_database_file(tmp_path, request):
+    previous = signal.signal(signal.SIGHUP, signal.SIG_DFL)  # The tests themselves may be running under nohup.
+    request.addfinalizer(lambda: signal.signal(signal.SIGHUP, previous))
+    with start_app(str(tmp_path)) as server:
+        assert status_of(server, "POST", "/quiz") == 303
+        server.signal_all(signal.SIGHUP)
+        server.process.wait(timeout=60)
+
+    assert os.listdir(tmp_path) == ["queue-lab.sqlite3"]
 
 
 @on_both_servers

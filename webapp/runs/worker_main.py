@@ -33,7 +33,10 @@ def record_scenario(slug: str, params: Any) -> Any:
 
 def main() -> None:
     """Make the call, and write either `(result, None)` or `(None, exception)`."""
-    signal.signal(signal.SIGINT, signal.SIG_IGN)  # Ctrl+C reaches us too, but the server decides when we stop.
+    # Ctrl+C and a closed terminal signal this process too, but the server decides when it stops.
+    signal.signal(signal.SIGINT, signal.SIG_IGN)
+    if sys.platform != "win32":
+        signal.signal(signal.SIGHUP, signal.SIG_IGN)
     _limit_resources()
     output = sys.stdout.buffer
     sys.stdout = sys.stderr  # A stray print() must not corrupt the pickled outcome.
