@@ -6,12 +6,12 @@ import { watchAnnouncements } from "../lib/announcer.js";
 const SILENCE_MS = 12_000;
 const connection = document.querySelector("#connection");
 const announceChanges = watchAnnouncements("main");
-const problems = { stream: "", request: "", press: "" };
+const problems = { stream: "", request: "", press: "", count: "" };
 
 // A "stream" problem stays until the stream's next event, and the other kinds until the caller clears them.
 export function showConnectionProblem(message, kind = "stream") {
   problems[kind] = message;
-  const shown = problems.request || problems.stream || problems.press;
+  const shown = problems.count || problems.request || problems.stream || problems.press;
   if (connection.textContent !== shown) connection.textContent = shown;
 }
 
