@@ -241,3 +241,16 @@ def test_the_speaker_window_says_how_to_show_the_address_on_another_network(inst
     links = {link.text: link["href"] for link in speaker.select("a[target=projector]")}
 
     assert "172.20.10.2:8000/join" in instructor.get(links["update the projector"]).text
+
+
+@pytest.mark.parametrize(("hosts_left", "shown"), [("abc", "b"), ("bc", "b"), ("ac", "a"), ("d", "d")])
+def test_the_projector_shows_the_chosen_address_while_it_exists_and_then_the_first(
+    instructor, monkeypatch, hosts_left, shown
+):
+    speaker_url = start_class(instructor).location
+    monkeypatch.setattr(join_links, "find_origins", lambda: [f"http://{host}:8000" for host in "abc"])
+    link = parse_html(instructor.get(speaker_url).text).find("a", string="Show http://b:8000 on the projector")
+
+    monkeypatch.setattr(join_links, "find_origins", lambda: [f"http://{host}:8000" for host in hosts_left])
+
+    assert f"<b>{shown}:8000/join</b>" in instructor.get(link["href"]).text

@@ -260,10 +260,11 @@ def _summarize(plans: dict[str, str]) -> dict[str, lesson_plans.PlanSummary]:
 
 
 def _links(room: Room) -> dict[str, Any]:
-    """Return the join and remote links. `?network=N` picks another of a laptop's addresses, counting from 1."""
+    """Return the join and remote links. They use the origin in `?network=` for as long as the laptop has it."""
     origins = join_links.find_origins()
-    validate_query({"network": tuple(str(number) for number in range(1, len(origins) + 1))})
-    origin = origins[int(request.args.get("network", "1")) - 1]
+    validate_query({"network": ()})
+    chosen = request.args.get("network", "")
+    origin = chosen if chosen in origins else origins[0]
     return {
         "origins": origins,
         "join_url": urlsplit(origin).netloc + url_for("student.enter_code"),
