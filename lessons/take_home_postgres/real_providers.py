@@ -50,8 +50,7 @@ class StripeCard:
                 "metadata": {
                     "shop": self.shop_name,
                     "order_id": str(order["order_id"]),
-                    # Stripe refuses a repeated key with other parameters, so another
-                    # customer who gets this order ID can't use this payment.
+                    # This says who paid, even if the order's row is lost.
                     "customer_id": str(order["customer_id"]),
                 },
             },

@@ -11,6 +11,7 @@ from flask.cli import find_best_app
 
 from lessons.take_home_postgres import example, real_providers, shop
 from lessons.take_home_postgres.database import connect
+from lessons.take_home_postgres.orders import InvalidOrder
 from tests.provider_server import CONFIRMATION_LIMIT, LOST_RESPONSE
 
 TOTAL_KOBO = 2_042_500
@@ -218,9 +219,14 @@ def test_operator_finds_and_finishes_a_charged_order_as_the_readme_says(provider
     [intent] = providers.intents.values()
     assert intent["metadata"] == {"shop": "books", "order_id": "1", "customer_id": "7"}
     assert intent["status"] == "succeeded"
+    metadata = stripe.PaymentIntent.construct_from(intent, key=None).metadata.to_dict()
 
     with connect(os.environ["DATABASE_URL"]) as db:
-        shop.record_payment(db, {"order_id": 1, "customer_id": 7})
+        with pytest.raises(InvalidOrder, match="Have a person check"):
+            shop.record_payment(db, metadata | {"customer_id": "8"})
+        assert_nothing_ships(providers)
+        for _ in range(2):
+            shop.record_payment(db, metadata)
 
     assert_one_charge_and_parcel(providers)
 

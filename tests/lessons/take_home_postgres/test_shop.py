@@ -106,13 +106,24 @@ def test_order_that_was_charged_and_abandoned_can_be_finished_once(db):
     assert (column(db, "SELECT status FROM orders"), column(db, "SELECT payload FROM outbox")) == (["paid"], [ORDER])
 
 
-@pytest.mark.parametrize("status", ["unpaid", "paid"])
-def test_payment_does_not_count_for_another_order_that_took_its_id_during_the_charge(db, status):
-    card = Provider(after=[lambda: db.execute("UPDATE orders SET customer_id = 8, status = %s", [status])])
+def test_order_that_is_corrected_during_its_charge_ships_as_corrected(db):
+    correction = """UPDATE orders SET email = 'ada@example.org', details = '{"gift": true}'"""
+    card = Provider(after=[lambda: db.execute(correction)])
 
-    with pytest.raises(InvalidOrder, match="holds a different order"):
+    shop.pay(db, card, ORDER | {"gift": False})
+
+    assert column(db, "SELECT payload FROM outbox") == [ORDER | {"email": "ada@example.org", "gift": True}]
+
+
+@pytest.mark.parametrize("status", ["unpaid", "paid"])
+@pytest.mark.parametrize("field", ["customer_id", "total_kobo"])
+def test_payment_does_not_count_for_another_order_that_took_its_id_during_the_charge(db, field, status):
+    card = Provider(after=[lambda: db.execute(f"UPDATE orders SET {field} = 8, status = %s", [status])])
+
+    with pytest.raises(InvalidOrder, match=f"its {field} is {ORDER[field]} and the saved order's is 8") as error:
         shop.pay(db, card, ORDER)
 
+    assert "refund" not in str(error.value)
     assert (column(db, "SELECT status FROM orders"), column(db, "SELECT id FROM outbox")) == ([status], [])
 
 
