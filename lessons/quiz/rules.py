@@ -7,8 +7,7 @@ from random import Random
 from lessons.quiz.bank import questions
 from lessons.quiz.question import Kind, QuizQuestion
 
-# The kinds of question in one attempt, in order. The bank has the same proportions, so that a learner who keeps trying
-# uses up every kind in the same attempt.
+# The kinds of question in one attempt, in order.
 KINDS: tuple[Kind, ...] = ("choose", "choose", "choose", "predict", "write")
 QUESTIONS_PER_ATTEMPT = len(KINDS)
 PASS_MARK = 4
@@ -18,7 +17,7 @@ MAX_ANSWER_LENGTH = 20_000  # characters
 def draw(history: Sequence[str], random: Random) -> list[QuizQuestion]:
     """Pick the questions for an attempt. `history` names the questions of all earlier attempts, oldest first.
 
-    No question is repeated until the whole bank has been used, and none appears in two attempts in a row.
+    An attempt repeats questions only if their kind has too few unused ones, and never those of the previous attempt.
     """
     times_asked = Counter(history)
     previous_attempt = history[-QUESTIONS_PER_ATTEMPT:]
