@@ -44,14 +44,18 @@ class Excerpt:
 
 @cache
 def read_source(file: str) -> str:
-    """Return the contents of a file. Raises ContentError if there is no such file."""
+    """Return a file's text, without a byte order mark. Raises ContentError if the file is missing or isn't UTF-8."""
     path = LESSONS / file
     if not path.is_file():
         similar = sorted(other.name for other in path.parent.glob(f"*{path.suffix}"))
         raise ContentError(
             f"there is no file lessons/{file}. Files like it in that folder: {', '.join(similar) or 'none'}"
         )
-    return path.read_text(encoding="utf-8")
+    try:
+        return path.read_text(encoding="utf-8-sig")
+    except UnicodeDecodeError:
+        with located(f"lessons/{file}"):
+            raise ContentError("the file isn't UTF-8 text. Save it with the encoding UTF-8") from None
 
 
 def whole_file(file: str) -> Excerpt:

@@ -185,7 +185,7 @@ def products() -> tuple[QueueProduct, ...]:
     parsed = []
     for path in sorted((LESSONS / "queue_products").glob("*.md")):
         with located(f"lessons/queue_products/{path.name}"):
-            parsed.append(parse_product(path.stem, path.read_text(encoding="utf-8")))
+            parsed.append(parse_product(path.stem, read_source(f"queue_products/{path.name}")))
     return tuple(parsed)
 
 

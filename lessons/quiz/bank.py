@@ -3,15 +3,15 @@
 import re
 from dataclasses import dataclass, replace
 from functools import cache
-from pathlib import Path
 from random import Random
 from string import Template, ascii_lowercase
 
 from lessons import ContentError
 from lessons.authoring.mistakes import check_name, check_unique, located
+from lessons.catalog import excerpts
 from lessons.quiz.question import Option, QuizQuestion
 
-FOLDER = Path(__file__).with_name("questions")
+FOLDER = "quiz/questions"
 SETTING = re.compile(r"^(Evidence|Vary): (.+)\n", re.MULTILINE)
 VARY = re.compile(r"(?P<variable>\w+) = (?P<values>[^,]+(?:, [^,]+)+)")
 OPTION = re.compile(r"^- \[([ x])\] (.+)((?:\n  .+)*)", re.MULTILINE)
@@ -35,8 +35,8 @@ class _Source:
 def objectives() -> dict[int, str]:
     """Return the title of each learning objective, by number."""
     titles = {}
-    for number, path in _list_files().items():
-        heading, _, _ = path.read_text(encoding="utf-8").partition("\n")
+    for number, file in _list_files().items():
+        heading, _, _ = excerpts.read_source(file).partition("\n")
         titles[number] = heading.removeprefix("# ")
     return titles
 
@@ -56,7 +56,7 @@ def build_question(name: str, seed: int) -> QuizQuestion:
 
 def describe_place(name: str) -> str:
     """Return a question's file and heading, for messages to its author."""
-    return f'{_sources()[name].file}, under "{name}"'
+    return f'lessons/{_sources()[name].file}, under "{name}"'
 
 
 def parse_question(name: str, objective: int, text: str, seed: int) -> QuizQuestion:
@@ -127,25 +127,25 @@ def _parse_options(text: str, random: Random) -> tuple[Option, ...]:
 @cache
 def _sources() -> dict[str, _Source]:
     sources: dict[str, _Source] = {}
-    for objective, path in _list_files().items():
-        file = f"lessons/quiz/questions/{path.name}"
-        _, sections = _split(path.read_text(encoding="utf-8"), "##")
-        with located(file):
+    for objective, file in _list_files().items():
+        _, sections = _split(excerpts.read_source(file), "##")
+        with located(f"lessons/{file}"):
             check_unique([*sources, *(name for name, _ in sections)], "question name")
         sources |= {name: _Source(file, objective, body) for name, body in sections}
     return sources
 
 
-def _list_files() -> dict[int, Path]:
+def _list_files() -> dict[int, str]:
     """Return each file by the number of its objective, which the file's name starts with."""
-    paths = {}
-    for path in sorted(FOLDER.glob("*.md")):
+    files = {}
+    for path in sorted(excerpts.LESSONS.glob(f"{FOLDER}/*.md")):
+        file = f"{FOLDER}/{path.name}"
         number, _, _ = path.name.partition("-")
-        if not number.isdecimal() or int(number) in paths:
-            with located(f"lessons/quiz/questions/{path.name}"):
+        if not number.isdecimal() or int(number) in files:
+            with located(f"lessons/{file}"):
                 raise ContentError("the file's name must start with a number of its own, as in 5-outbox.md")
-        paths[int(number)] = path
-    return paths
+        files[int(number)] = file
+    return files
 
 
 def _split(text: str, marker: str) -> tuple[str, list[tuple[str, str]]]:

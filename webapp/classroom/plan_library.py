@@ -23,7 +23,8 @@ ID_LENGTH = 32
 
 def read_bundled_plans() -> dict[str, str]:
     """Return the text of each plan that comes with the lesson, by name."""
-    return {path.stem: read_plan_file(path) for path in sorted((excerpts.LESSONS / "plans").glob("*.md"))}
+    paths = sorted((excerpts.LESSONS / "plans").glob("*.md"))
+    return {path.stem: excerpts.read_source(f"plans/{path.name}") for path in paths}
 
 
 @cache
@@ -34,8 +35,8 @@ def read_chapter_plans() -> dict[str, str]:
 
 def _read_chapter_plan(chapter: contents.Chapter) -> str:
     """Return the plan in a chapter's folder, or else make one from its text."""
-    path = excerpts.LESSONS / chapter.folder / "plan.md"
-    return read_plan_file(path) if path.exists() else chapter_plans.write_plan(chapter)
+    file = f"{chapter.folder}/plan.md"
+    return excerpts.read_source(file) if (excerpts.LESSONS / file).exists() else chapter_plans.write_plan(chapter)
 
 
 def read_offered_plans() -> dict[str, str]:

@@ -26,7 +26,7 @@ def load_tests(file: Path) -> dict[str, Callable[[], None]]:
     """Return a file's test functions by name, in source order."""
     namespace: dict[str, Any] = {}
     # optimize=0 keeps the assert statements even under `python -O`.
-    exec(compile(file.read_text(encoding="utf-8"), file, "exec", optimize=0), namespace)
+    exec(compile(file.read_bytes(), file, "exec", optimize=0), namespace)
     return {name: test for name, test in namespace.items() if name.startswith("test_")}
 
 

@@ -18,6 +18,7 @@ from lessons.build_it.rounds import ROUNDS
 from lessons.catalog import contents, excerpts, exercises, queue_products
 from lessons.quiz import bank
 from webapp import cli, dev_server
+from webapp.classroom import plan_library
 from webapp.classroom.chapter_plans import write_plan
 from webapp.content.scenes import opening_view
 
@@ -153,6 +154,8 @@ Why $lease?
 
 So.
 """,
+    "plans/example.md": "# A plan\n\n## A slide\n",
+    "chapters/c50_example/plan.md": "# A plan\n\n## A slide\n",
     "queue_questions.md": "# Questions\n\n## ack\n\nWhen?\n\nLast.\n",
     PRODUCT: """+++
 title = "Example"
@@ -298,7 +301,6 @@ def lesson(tmp_path, monkeypatch):
         (tmp_path / file).write_text(text, encoding="utf-8")
     monkeypatch.setattr(excerpts, "LESSONS", tmp_path)
     monkeypatch.setattr(queue_products, "LESSONS", tmp_path)
-    monkeypatch.setattr(bank, "FOLDER", tmp_path / "quiz/questions")
     monkeypatch.setattr(lessons.chapters, "__path__", [*lessons.chapters.__path__, str(tmp_path / "chapters")])
     monkeypatch.setattr(lessons.exercises, "__path__", [*lessons.exercises.__path__, str(tmp_path / "exercises")])
     importlib.invalidate_caches()
@@ -351,6 +353,30 @@ def test_a_misnamed_file_is_reported(lesson, old, new, parts):
     message = find_mistake()
 
     assert [part for part in parts if part not in message] == [], message
+
+
+def read_all_content():
+    pages, *other_content = load()
+    texts = [(page.title, page.summary, [section.text for section in page.sections]) for page in pages]
+    plans = plan_library.read_bundled_plans(), plan_library.read_chapter_plans.__wrapped__()
+    return texts, other_content, quiz.objectives(), queue_products.questions(), plans
+
+
+def test_a_byte_order_mark_changes_nothing(lesson):
+    expected = read_all_content()
+    for file, text in FILES.items():
+        (lesson / file).write_text(text, encoding="utf-8-sig")
+
+    assert read_all_content() == expected
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "cp1252"])
+@pytest.mark.parametrize("file", [file for file in FILES if file.endswith(".md")])
+def test_a_file_in_another_encoding_is_named(lesson, file, encoding):
+    (lesson / file).write_text(f"{FILES[file]}\nCafé\n", encoding=encoding)
+
+    with pytest.raises(ContentError, match=f"^lessons/{file}: the file isn't UTF-8"):
+        read_all_content()
 
 
 def test_a_copied_chapter_needs_its_own_goal_ids(lesson):

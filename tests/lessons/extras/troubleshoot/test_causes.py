@@ -7,7 +7,7 @@ import pytest
 
 from lessons import ContentError
 from lessons.authoring.mistakes import check_name, located
-from lessons.catalog import queue_products
+from lessons.catalog import excerpts, queue_products
 from lessons.catalog.excerpts import read_source
 from lessons.extras.troubleshoot import causes
 from lessons.extras.troubleshoot.symptoms import SYMPTOMS, SYMPTOMS_BY_SLUG
@@ -181,11 +181,15 @@ def test_celery_has_a_separate_paragraph_for_each_broker():
         ("- Temporal: ", "- Oban, SQS: ", "SQS can't have a setting"),
     ],
 )
-def test_a_malformed_file_is_rejected_with_its_name(old, new, message, tmp_path, monkeypatch):
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
+def test_a_malformed_file_is_rejected_with_its_name(old, new, message, encoding, tmp_path, monkeypatch):
     file = "extras/troubleshoot/cause_pages/010_my-cause.md"
     (tmp_path / file).parent.mkdir(parents=True)
-    (tmp_path / file).write_text(EXAMPLE.replace(old, new, 1), encoding="utf-8")
+    (tmp_path / file).write_text(EXAMPLE.replace(old, new, 1), encoding=encoding)
+    causes.causes()  # This caches the real products, which a cause refers to.
     monkeypatch.setattr(causes, "LESSONS", tmp_path)
+    monkeypatch.setattr(excerpts, "LESSONS", tmp_path)
+    monkeypatch.setattr(causes, "read_source", read_source.__wrapped__)
 
     with pytest.raises(ContentError, match=f"lessons/{file}: .*{message}"):
         causes.causes.__wrapped__()
