@@ -1,6 +1,9 @@
 """The docs agree with the code."""
 
+import ast
+import builtins
 import re
+import runpy
 import subprocess
 import sys
 from dataclasses import replace
@@ -33,6 +36,19 @@ def test_the_example_of_a_page_level_test_passes(tmp_path, monkeypatch):
     subprocess.run([sys.executable, "-m", "pytest", "-q"], cwd=tmp_path, check=True)
 
 
+def test_each_example_in_the_authors_guide_imports_every_name_that_it_uses(tmp_path):
+    file = tmp_path / "example.py"  # A puzzle reads the source of its function.
+    for code in re.findall(r"```python\n(.*?)```", read("docs/authoring.md"), re.DOTALL):
+        file.write_text(code, encoding="utf-8")
+        defined = vars(builtins) | runpy.run_path(str(file))
+        nodes = list(ast.walk(ast.parse(code)))
+        names = [node for node in nodes if isinstance(node, ast.Name)]
+        arguments = {node.arg for node in nodes if isinstance(node, ast.arg)}
+        assigned = {name.id for name in names if isinstance(name.ctx, ast.Store)}
+
+        assert {name.id for name in names} <= {*defined, *arguments, *assigned}
+
+
 def paste(code, module):
     """Return the names that a module would have with `code` added. Fail if the code replaces one of them.
 
@@ -61,7 +77,8 @@ def test_the_examples_of_a_scenario_a_question_and_a_scene_fit_together(example_
     code = re.search(r"### Predictions.*?```python\n(.*?)```", guide, re.DOTALL)[1]
     text = re.search(r"### Scenes.*?```markdown\n(.*?)```", guide, re.DOTALL)[1]
     scenario = replace(example_scenario, slug="redelivery/restart")
-    question = eval(code, vars(questions))
+    imports, _, declaration = code.partition("\n\n")
+    question = eval(declaration, paste(imports, questions))
 
     (scene,) = parse_sections("text.md", text, [scenario], [question.name], [])
     prediction = resolve(question, scenario)
