@@ -11,7 +11,7 @@ const problems = { stream: "", request: "", press: "", count: "" };
 // A "stream" problem stays until the stream's next event, and the other kinds until the caller clears them.
 export function showConnectionProblem(message, kind = "stream") {
   problems[kind] = message;
-  const shown = problems.count || problems.request || problems.stream || problems.press;
+  const shown = problems.request || problems.count || problems.stream || problems.press;
   if (connection.textContent !== shown) connection.textContent = shown;
 }
 
