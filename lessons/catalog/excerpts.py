@@ -44,6 +44,11 @@ class Excerpt:
 
 @cache
 def read_source(file: str) -> str:
+    """Return the result of `read_text`, reading each file only once."""
+    return read_text(file)
+
+
+def read_text(file: str) -> str:
     """Return a file's text, without a byte order mark. Raises ContentError if the file is missing or isn't UTF-8."""
     path = LESSONS / file
     if not path.is_file():
@@ -55,7 +60,7 @@ def read_source(file: str) -> str:
         return path.read_text(encoding="utf-8-sig")
     except UnicodeDecodeError:
         with located(f"lessons/{file}"):
-            raise ContentError("the file isn't UTF-8 text. Save it with the encoding UTF-8") from None
+            raise ContentError("the file isn't UTF-8 text. Save it as UTF-8") from None
 
 
 def whole_file(file: str) -> Excerpt:

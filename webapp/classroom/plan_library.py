@@ -24,7 +24,7 @@ ID_LENGTH = 32
 def read_bundled_plans() -> dict[str, str]:
     """Return the text of each plan that comes with the lesson, by name."""
     paths = sorted((excerpts.LESSONS / "plans").glob("*.md"))
-    return {path.stem: excerpts.read_source(f"plans/{path.name}") for path in paths}
+    return {path.stem: excerpts.read_text(f"plans/{path.name}") for path in paths}
 
 
 @cache
@@ -36,7 +36,7 @@ def read_chapter_plans() -> dict[str, str]:
 def _read_chapter_plan(chapter: contents.Chapter) -> str:
     """Return the plan in a chapter's folder, or else make one from its text."""
     file = f"{chapter.folder}/plan.md"
-    return excerpts.read_source(file) if (excerpts.LESSONS / file).exists() else chapter_plans.write_plan(chapter)
+    return excerpts.read_text(file) if (excerpts.LESSONS / file).exists() else chapter_plans.write_plan(chapter)
 
 
 def read_offered_plans() -> dict[str, str]:

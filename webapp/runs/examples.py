@@ -4,7 +4,7 @@ import re
 from functools import cache
 from urllib.parse import parse_qsl
 
-from lessons.catalog.excerpts import LESSONS, read_source
+from lessons.catalog.excerpts import LESSONS, read_text
 from webapp.stage.view_state import VIEW_FIELDS
 
 URL = re.compile(r"(/[\w/-]+)\?([^\s)#]+)")
@@ -25,5 +25,5 @@ def _find_links() -> list[tuple[str, str]]:
     """Return the path and the query string of every link in the lesson's Markdown files that has a query."""
     links = []
     for file in LESSONS.rglob("*.md"):
-        links += URL.findall(read_source(file.relative_to(LESSONS).as_posix()))
+        links += URL.findall(read_text(file.relative_to(LESSONS).as_posix()))
     return links

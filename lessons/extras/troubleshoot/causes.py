@@ -48,7 +48,7 @@ from urllib.parse import parse_qsl, urlsplit
 
 from lessons import ContentError
 from lessons.authoring.mistakes import check_name, check_unique, located
-from lessons.catalog.excerpts import LESSONS, read_source, split_sections
+from lessons.catalog.excerpts import LESSONS, read_text, split_sections
 from lessons.catalog.queue_products import QueueProduct, products, questions
 from lessons.extras.troubleshoot.symptoms import CLUES, SYMPTOMS_BY_SLUG, Symptom
 
@@ -154,7 +154,7 @@ def causes() -> tuple[Cause, ...]:
         with located(f"lessons/extras/troubleshoot/cause_pages/{path.name}"):
             if not slug:
                 raise ContentError("the file must be named like 010_lease-too-short.md")
-            parsed.append(parse_cause(slug, read_source(f"extras/troubleshoot/cause_pages/{path.name}")))
+            parsed.append(parse_cause(slug, read_text(f"extras/troubleshoot/cause_pages/{path.name}")))
             check_unique([*SYMPTOMS_BY_SLUG, *(cause.slug for cause in parsed)], "page name")
     return tuple(parsed)
 

@@ -189,7 +189,6 @@ def test_a_malformed_file_is_rejected_with_its_name(old, new, message, encoding,
     causes.causes()  # This caches the real products, which a cause refers to.
     monkeypatch.setattr(causes, "LESSONS", tmp_path)
     monkeypatch.setattr(excerpts, "LESSONS", tmp_path)
-    monkeypatch.setattr(causes, "read_source", read_source.__wrapped__)
 
     with pytest.raises(ContentError, match=f"lessons/{file}: .*{message}"):
         causes.causes.__wrapped__()
