@@ -56,5 +56,12 @@ def test_each_attempt_covers_several_objectives(seed, monkeypatch):
         assert len({question.objective for question in attempt}) >= 4
 
 
+@pytest.mark.parametrize("seed", range(10))
+def test_the_first_attempts_at_the_real_bank_cover_several_objectives(seed):
+    # Later attempts take what is left, so their spread depends on how even the bank is.
+    for attempt in draw_attempts(5, seed):
+        assert len({question.objective for question in attempt}) >= 4
+
+
 def test_history_may_name_questions_that_were_removed():
     assert len(quiz.draw(["removed"] * 5, Random(1))) == 5
