@@ -112,7 +112,7 @@ def test_a_run_that_outlasts_sigterm_gets_a_503(start_server, tmp_path):
 
 
 @pytest.mark.parametrize("signal_number", [signal.SIGINT, signal.SIGHUP], ids=["SIGINT", "SIGHUP"])
-def test_a_worker_leaves_the_terminals_signals_to_the_server(signal_number):
+def test_a_worker_ignores_sigint_and_sighup(signal_number):
     call = pickle.dumps((signal.raise_signal, (signal_number,), 60))
     command = [sys.executable, "-m", "webapp.runs.worker_main"]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as worker:
