@@ -29,8 +29,13 @@ def driver(request):
 
 def find(driver, selector, timeout_ms=TIMEOUT_MS):
     """Wait for an element to appear, and return it."""
+    from selenium.common import NoSuchFrameException
+
     driver.implicitly_wait(timeout_ms / 1000)
-    return driver.find_element("css selector", selector)
+    try:
+        return driver.find_element("css selector", selector)
+    except NoSuchFrameException:  # WebKitWebDriver stops waiting if the page unloads, as it does after a form is sent.
+        return driver.find_element("css selector", selector)
 
 
 def test_learner_steps_crashes_answers_and_solves_an_exercise(driver, server):
