@@ -108,6 +108,21 @@ def test_prediction_ignores_case_and_spacing_but_not_order():
     assert [question.is_correct(answer) for answer in (" a \n2\n", "2\nA", "A", "A2")] == [True, False, False, False]
 
 
+@pytest.mark.parametrize("separator", [", ", ",", " , ", ",\n"])
+def test_commas_can_separate_the_values_of_any_prediction(separator):
+    for question in of_kind("predict"):
+        values = question.output.split()
+
+        assert question.is_correct(separator.join(values))
+        assert not question.is_correct(separator.join(values[:-1]))
+
+
+def test_output_that_contains_commas_can_be_typed_as_it_is_printed():
+    question = replace(of_kind("predict")[0], program="print([1, 2])")
+
+    assert question.is_correct("[1, 2]")
+
+
 def test_correct_option_is_not_given_away_by_its_length():
     ranked = [sorted(question.options, key=lambda option: len(option.text)) for question in of_kind("choose")]
 
