@@ -29,6 +29,23 @@ def test_pages_pass_axe_and_do_not_scroll_sideways(open_page, violations, viewpo
     assert problems == []
 
 
+def test_axe_ignores_a_card_that_is_fading_in_but_reports_faint_text(open_page, violations):
+    page = open_page("/dead-letters")
+    page.locator("#stage .fresh").first.evaluate(
+        """(card) => {
+          card.replaceWith(card.cloneNode(true)); // This restarts the card's animation.
+          for (const animation of document.getAnimations()) {
+            animation.pause();
+            animation.currentTime = 450;
+          }
+        }"""
+    )
+    assert violations(page) == []
+
+    page.locator("h1").evaluate("heading => heading.style.opacity = 0.2")
+    assert violations(page)[0].startswith("color-contrast: <h1")
+
+
 def test_the_buttons_of_a_review_do_not_cover_the_line_that_has_the_focus(open_page):
     page = open_page("/build?review=1", viewport=SIDEWAYS_PHONE, reduced_motion="reduce")
     lines = page.locator("label.diff-line")
