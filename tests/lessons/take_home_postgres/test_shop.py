@@ -100,8 +100,9 @@ def test_order_that_was_charged_and_abandoned_can_be_finished_once(db):
     with pytest.raises(TimeoutError):
         shop.pay(db, Provider(after=[TimeoutError()]), ORDER)
 
-    for _ in range(2):
-        shop.record_payment(db, {"order_id": 1001})
+    payment = {name: ORDER[name] for name in ("order_id", "customer_id", "total_kobo")}
+    assert shop.record_payment(db, payment)
+    assert not shop.record_payment(db, payment)
 
     assert (column(db, "SELECT status FROM orders"), column(db, "SELECT payload FROM outbox")) == (["paid"], [ORDER])
 
