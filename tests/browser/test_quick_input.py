@@ -5,6 +5,7 @@ import re
 import pytest
 from browser_helpers import DESKTOP, PHONE, delayed_network
 from playwright.sync_api import expect
+from silent_streams import silent_streams, start_stream
 
 from lessons.catalog import contents
 
@@ -185,3 +186,16 @@ def test_one_click_skips_a_question_in_the_text_and_on_the_stage(open_page, view
 
     expect(scene.get_by_text("Retries break")).to_be_visible()
     expect(scene.get_by_role("group", name="Check the version")).to_be_visible()
+
+
+def test_a_run_that_is_paused_or_replaced_closes_its_stream(open_page):
+    page = open_page("/fan-out/queue-each?step=1", intercept=True)
+    stage = page.get_by_test_id("stage")
+    with silent_streams(page) as streams:
+        for choice in ["Warehouse", "Email"] * 4:  # more than the browser's six connections
+            start_stream(link(stage, choice))
+            streams.expect_open(1)
+
+        link(stage, "Pause").click()
+
+        streams.expect_open(0)

@@ -5,6 +5,7 @@ import re
 import pytest
 from browser_helpers import SIDEWAYS_TABLET, SMALL_PHONE, too_small
 from playwright.sync_api import expect
+from silent_streams import silent_streams, start_stream
 
 
 @pytest.mark.parametrize("js", [True, False])
@@ -84,3 +85,33 @@ def test_pressing_run_again_keeps_the_answer_to_the_first_press(open_page):
     held[0].continue_()
 
     expect(page.get_by_test_id("outcome")).to_have_attribute("data-status", "bad")
+
+
+def test_a_run_that_is_paused_or_replaced_closes_its_stream(open_page):
+    page = open_page("/playground?jobs=1", intercept=True)
+    play = page.get_by_test_id("play")
+    with silent_streams(page) as streams:
+        for control in (play, page.locator("#run")):
+            start_stream(play)
+            streams.expect_open(1)
+
+            control.click()
+
+            expect(play).to_contain_text("Play")
+            streams.expect_open(0)
+
+
+def test_a_stream_that_opens_while_the_next_run_is_loading_is_closed_too(open_page):
+    page = open_page("/playground?jobs=1", intercept=True)
+    play = page.get_by_test_id("play")
+    held = []
+    page.route("**/playground/apply?*", lambda route: held.append(route))
+    with silent_streams(page) as streams:
+        page.locator("#run").click()
+        start_stream(play)
+        streams.expect_open(1)
+
+        held[0].continue_()
+
+        expect(play).to_contain_text("Play")
+        streams.expect_open(0)
