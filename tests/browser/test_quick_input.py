@@ -196,6 +196,6 @@ def test_a_run_that_is_paused_or_replaced_closes_its_stream(open_page):
             start_stream(link(stage, choice))
             streams.expect_open(1)
 
-        link(stage, "Pause").click()
-
-        streams.expect_open(0)
+        with delayed_network(page):
+            link(stage, "Pause").click()
+            streams.expect_open(0)

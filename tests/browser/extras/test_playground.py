@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from browser_helpers import SIDEWAYS_TABLET, SMALL_PHONE, too_small
+from browser_helpers import SIDEWAYS_TABLET, SMALL_PHONE, delayed_network, too_small
 from playwright.sync_api import expect
 from silent_streams import silent_streams, start_stream
 
@@ -95,10 +95,11 @@ def test_a_run_that_is_paused_or_replaced_closes_its_stream(open_page):
             start_stream(play)
             streams.expect_open(1)
 
-            control.click()
+            with delayed_network(page):
+                control.click()
+                streams.expect_open(0)
 
             expect(play).to_contain_text("Play")
-            streams.expect_open(0)
 
 
 def test_a_stream_that_opens_while_the_next_run_is_loading_is_closed_too(open_page):
