@@ -18,4 +18,8 @@ A good reading order:
     demo                  a short story that runs the shop
     hardened_queue        the queue again, with its failure modes fixed
     hardened_outbox       the outbox again, with claims, retries and cleanup
+
+The shop is adapted from the ZudoJS Academy lesson "Queues and background jobs".
+The basic queue, its worker and its clocks are close ports of that lesson's TypeScript:
+https://zudojs.oyinlola.site/learn/backend-queues
 """

@@ -13,6 +13,9 @@ and another worker gets the job, so delivery is at least once.
 This queue is deliberately simple. hardened_queue.py lists its failure modes and
 fixes them. Neither queue is thread-safe: two threads could claim the same job. A real
 queue makes the claim atomic with a transaction, a Redis script or a lock.
+
+This module is a close port of the TypeScript queue in the ZudoJS Academy lesson
+"Queues and background jobs": https://zudojs.oyinlola.site/learn/backend-queues
 """
 
 from collections.abc import Mapping
