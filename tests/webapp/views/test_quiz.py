@@ -1,4 +1,5 @@
 import pytest
+from pygments.lexer import Lexer
 
 from lessons import quiz
 from tests.markup import parse_html
@@ -101,6 +102,39 @@ def test_answers_are_escaped(client, number):
 
     assert "injected" in page.text
     assert select(page, "#injected") == []
+
+
+@pytest.mark.parametrize(("number", "outcome"), [(4, ""), (5, "passed"), (5, "skipped")])
+def test_server_never_highlights_a_learners_answer(client, monkeypatch, number, outcome):
+    lexed = []
+    get_tokens = Lexer.get_tokens
+
+    def record(lexer, text):
+        lexed.append(text)
+        return get_tokens(lexer, text)
+
+    monkeypatch.setattr(Lexer, "get_tokens", record)
+    start(client)
+    form = {"answer": "def from_a_learner(): pass", "outcome": outcome}
+
+    page = client.post(f"/quiz/1/{number}", data=form, follow_redirects=True)
+    client.get("/quiz/1")
+
+    assert "from_a_learner" in page.text
+    assert lexed, "the question's own code is highlighted"
+    assert not any("from_a_learner" in text for text in lexed)
+
+
+@pytest.mark.parametrize(("lines", "spans"), [(3, 3), (2_000, 201)])
+def test_learners_code_is_shown_whole_in_a_limited_number_of_spans(client, lines, spans):
+    start(client)
+    answer = "    pass\n" * lines
+
+    page = client.post("/quiz/1/5", data={"answer": answer, "outcome": "skipped"}, follow_redirects=True)
+
+    (listing,) = select(page, "[aria-label='Your code']")
+    assert listing.text == answer
+    assert len(listing.select(".line")) == spans
 
 
 def test_unknown_and_other_learners_attempts_are_not_found(app, client):
