@@ -54,7 +54,7 @@ class TimedCode:
     """A compiled file in which a `for` or `while` loop raises EndlessLoop once it has run for `limit_s` seconds.
 
     Each loop has its own timer, so the error names the endless loop and not a short one inside it. The limit is a time
-    rather than a count, because a loop that sleeps or logs is slow. Raises SyntaxError if `source` doesn't compile.
+    rather than a count, because a loop that logs is slow. Raises SyntaxError if `source` doesn't compile.
     """
 
     def __init__(self, source: str, filename: str, limit_s: float) -> None:

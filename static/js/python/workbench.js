@@ -7,6 +7,7 @@ import { UnsupportedBrowserError } from "./sandbox.js";
 const INTERRUPTIONS = new Map([
   ["timeout", "Your code was stopped after 10 seconds. Check for an infinite loop."],
   ["output-limit", "Your code was stopped after printing 200,000 characters. Check for an infinite loop."],
+  ["sleep", "Your code was stopped because it called sleep(). Remove that call."],
   ["stopped", "Stopped."],
 ]);
 

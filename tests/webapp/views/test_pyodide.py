@@ -1,5 +1,6 @@
 """The sandbox's security policy, and the source bundles together with the runner that executes them."""
 
+import ast
 import json
 import subprocess
 import sys
@@ -14,10 +15,16 @@ from lessons.catalog import excerpts, exercises
 from tests.markup import parse_html
 
 RUN_JOBS = """
+import os
+
+def end_worker(line):
+    print(dumps([*results, {"slept_on_line": line}]), file=STDERR, flush=True)
+    os._exit(0)
+
 results = []
 for files, job in json.load(sys.stdin):
     install(json.dumps(files))
-    results.append(json.loads(run(json.dumps(job))))
+    results.append(json.loads(run(json.dumps(job), on_sleep=end_worker)))
     results[-1]["html"] = json.loads(render_step(job.get("query", "")))
 print(dumps(results), file=STDERR)
 """
@@ -25,7 +32,10 @@ print(dumps(results), file=STDERR)
 
 @pytest.fixture
 def run_jobs(app, client, tmp_path):
-    """Run (files, job) pairs in one interpreter that, like the worker, can only import the bundled files."""
+    """Run (files, job) pairs in one interpreter that, like the worker, can only import the bundled files.
+
+    A sleep ends the interpreter, as it ends the worker, and the result of that job is `{"slept_on_line": line}`.
+    """
     runner = app.extensions["assets"]["js/python/runner.py"].body.decode().replace("/home/pyodide", tmp_path.as_posix())
     bundle = client.get("/python/lessons.json").json
 
@@ -111,6 +121,70 @@ def test_a_retry_loop_does_not_swallow_the_message_about_the_keyboard(run_jobs):
     assert ("can't read the keyboard" in result["error"], result["line"]) == (True, 3)
 
 
+@pytest.mark.parametrize(
+    ("setup", "call"),
+    [
+        ("import time", "time.sleep(0)"),
+        ("from time import sleep as pause", "pause(1)"),
+        ("from time import *", "sleep(1)"),
+        ("import importlib", "importlib.import_module('time').sleep(1)"),
+        ("import sched; timers = sched.scheduler(); timers.enter(1, 1, int)", "timers.run()"),
+        ("import asyncio", "asyncio.run(asyncio.sleep(1))"),
+        ("from asyncio.tasks import sleep", "sleep(delay=1)"),
+    ],
+)
+def test_a_sleep_ends_the_run_however_it_was_imported(run_jobs, setup, call):
+    assert run_jobs([({}, {"source": f"{setup}\n{call}"})]) == [{"slept_on_line": 2}]
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [("try:", "except: pass"), ("try:", "finally: continue"), ("with contextlib.suppress(BaseException):", "")],
+)
+def test_a_retry_loop_cannot_swallow_a_sleep(run_jobs, before, after):
+    source = f"import contextlib, time\nwhile True:\n    {before}\n        time.sleep(1)\n    {after}"
+
+    assert run_jobs([({}, {"source": source})]) == [{"slept_on_line": 4}]
+
+
+def sleep_in_every_function(source):
+    """Return a file without its demo, in which each function starts with a sleep inside a `try`."""
+    tree = ast.parse(source.partition('if __name__ == "__main__":')[0])
+    for node in ast.walk(tree):
+        if isinstance(node, ast.FunctionDef):
+            node.body[:0] = ast.parse("try: time.sleep(0.001)\nexcept: pass").body
+    return f"import time\n{ast.unparse(tree)}"
+
+
+def test_every_exercise_and_quiz_question_stops_at_a_sleep_that_only_its_checker_reaches(client, run_jobs):
+    tasks = [
+        (client.get(f"/practice/{item.slug}/files.json").json, item.code.checker, item.code.solution)
+        for item in exercises.exercises()
+        if item.code
+    ]
+    tasks += [
+        ({f"check_{number}.py": question.checker}, f"check_{number}", question.solution)
+        for number, question in enumerate(quiz.questions().values())
+        if question.kind == "write"
+    ]
+
+    for files, checker, solution in tasks:
+        source = sleep_in_every_function(solution)
+        unchecked, checked = run_jobs([(files, {"source": source}), (files, {"source": source, "check": checker})])
+
+        assert unchecked["error"] is None
+        assert source.splitlines()[checked["slept_on_line"] - 1].strip() == "time.sleep(0.001)"
+
+
+def test_build_it_keeps_its_simulated_sleep(app, run_jobs):
+    files = json.loads(app.extensions["assets"]["py/stage.json"].body)
+    solution = excerpts.read_source(f"build_it/versions/{ROUNDS[0].solution}.py")
+
+    (result,) = run_jobs([(files, {"source": sleep_in_every_function(solution), "round": 1})])
+
+    assert result["verdict"]["status"] == "passed"
+
+
 def test_endless_loop_is_located_in_the_program_and_in_a_test(client, run_jobs):
     files = client.get("/practice/full-jitter/files.json").json
     checker = exercises.exercise("full-jitter").code.checker
@@ -138,11 +212,11 @@ def test_program_that_empties_its_arguments_does_not_change_a_later_check(app, r
 
 
 def test_asyncio_timers_work_and_a_deadlock_raises(run_jobs):
-    sources = [f"import asyncio\nasyncio.run(asyncio.{call})" for call in ("sleep(0.01)", "Event().wait()")]
+    sources = [f"from asyncio import *\nrun(wait_for(Event().wait(), {timeout}))" for timeout in (0.01, None)]
 
     timer, deadlock = run_jobs(({}, {"source": source}) for source in sources)
 
-    assert timer["error"] is None
+    assert timer["summary"] == "TimeoutError"
     assert "deadlock" in deadlock["summary"]
 
 
