@@ -47,8 +47,10 @@ function showPassedStages(titles) {
   byId("passed-stages").hidden = items.length === 0;
 }
 
-function showResult({ verdict, error, output }) {
-  byId("no-results").hidden = Boolean(verdict || error || output);
+function showResult({ status, verdict, error, output }) {
+  const hasSlept = status === "sleep";
+  byId("no-results").hidden = Boolean(verdict || error || output || hasSlept);
+  byId("slept").hidden = !hasSlept;
   byId("passed").hidden = !verdict?.solved;
   byId("failed").hidden = !verdict || verdict.solved;
   showPassedStages(verdict?.passed_stages ?? []);

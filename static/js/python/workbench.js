@@ -7,7 +7,11 @@ import { UnsupportedBrowserError } from "./sandbox.js";
 const INTERRUPTIONS = new Map([
   ["timeout", "Your code was stopped after 10 seconds. Check for an infinite loop."],
   ["output-limit", "Your code was stopped after printing 200,000 characters. Check for an infinite loop."],
-  ["sleep", "Your code was stopped because it called sleep(). Remove that call."],
+  [
+    "sleep",
+    "Your code was stopped at sleep(), because the tests don't run in real time. Sleeping would also block a real " +
+      "worker, so a queue records when a retry is due instead of waiting for it.",
+  ],
   ["stopped", "Stopped."],
 ]);
 

@@ -179,8 +179,18 @@ def test_every_exercise_and_quiz_question_stops_at_a_sleep_that_only_its_checker
 def test_build_it_keeps_its_simulated_sleep(app, run_jobs):
     files = json.loads(app.extensions["assets"]["py/stage.json"].body)
     solution = excerpts.read_source(f"build_it/versions/{ROUNDS[0].solution}.py")
+    source = f"""{solution}
+import time
+real_checkout = checkout
 
-    (result,) = run_jobs([(files, {"source": sleep_in_every_function(solution), "round": 1})])
+def checkout(*args):
+    start = time.time()
+    time.sleep(2)
+    assert round(time.time() - start) == 2
+    return real_checkout(*args)
+"""
+
+    (result,) = run_jobs([(files, {"source": source, "round": 1})])
 
     assert result["verdict"]["status"] == "passed"
 
