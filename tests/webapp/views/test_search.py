@@ -33,8 +33,8 @@ def top_urls(query):
         ("RescueStuckJobsAfter river crash", "/in-your-stack?with=river#death"),
         ("late commit", "/outbox/late-commit"),
         ("durable broker", "/production#choose-a-durable-broker"),
-        ("background thread", "/sync-checkout#the-fix"),
-        ("BackgroundTasks", "/sync-checkout#the-fix"),
+        ("background thread", "/sync-checkout#takeaway"),
+        ("BackgroundTasks", "/sync-checkout#takeaway"),
         ("pick the guarantee", "/practice/pick-the-guarantee"),
     ],
 )
