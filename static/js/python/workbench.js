@@ -9,8 +9,8 @@ const INTERRUPTIONS = new Map([
   ["output-limit", "Your code was stopped after printing 200,000 characters. Check for an infinite loop."],
   [
     "sleep",
-    "Your code was stopped at sleep(), because the tests don't run in real time. Sleeping would also block a real " +
-      "worker, so a queue records when a retry is due instead of waiting for it.",
+    "Code can't sleep here, because the tests don't run in real time. " +
+      "A queue schedules a retry instead, so that no worker is blocked.",
   ],
   ["stopped", "Stopped."],
 ]);
