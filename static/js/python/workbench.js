@@ -10,7 +10,7 @@ const INTERRUPTIONS = new Map([
   [
     "sleep",
     "Code can't sleep here, because the tests don't run in real time. " +
-      "A queue schedules a retry instead, so that no worker is blocked.",
+      "A real queue schedules a retry instead of blocking a worker.",
   ],
   ["stopped", "Stopped."],
 ]);
