@@ -170,3 +170,28 @@ def test_presenter_changes_a_setting_of_a_slides_run_and_the_clicker_works_after
     find(driver, "#detour[hidden]")
     press(Keys.PAGE_DOWN)
     find(driver, ".run[data-step='5']")
+
+
+def test_presenter_jumps_between_slides_and_the_clicker_works_afterward(driver, server):
+    from selenium.webdriver import ActionChains, Keys
+
+    def press(*keys):
+        ActionChains(driver).send_keys(*keys).perform()
+
+    driver.get(f"{server.url}/teach/plans/30-minutes/present")
+    find(driver, "#position").click()
+    find(driver, "#slide-5").click()
+    find(driver, "#crash-A").click()
+    find(driver, "#next[href*='crash=5A']")
+    press("w")
+    find(driver, "#detour iframe:not(.loading)")
+
+    press("g", Keys.DOWN, Keys.RETURN)
+    find(driver, "#class-screen[data-slide='5']")
+    find(driver, "#detour[hidden]")
+    press("g", Keys.ESCAPE, Keys.SPACE)
+    find(driver, "#class-screen[data-slide='6']")
+    press("b")
+    find(driver, "[data-blank]")
+    press(Keys.PAGE_DOWN, Keys.PAGE_UP)
+    find(driver, "#class-screen[data-slide='5']")

@@ -20,6 +20,15 @@ def list_screens(plan: Plan, crash: str | None = None) -> list[flow.State]:
     return [state for state in states if _needs_screen(plan, state)]
 
 
+def find_first_screens(screens: list[flow.State]) -> dict[int, int]:
+    """Return the number of each item's first screen, from 1, by the item's index."""
+    numbers: dict[int, int] = {}
+    for number, state in enumerate(screens, start=1):
+        if state.is_in_item:
+            numbers.setdefault(state.item, number)
+    return numbers
+
+
 def list_crashes(plan: Plan, index: int) -> dict[str, str]:
     """Return the letters of the crashes that the presenter can pick at the item with this index, by their URL keys."""
     question = plan.items[index].question

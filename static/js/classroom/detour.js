@@ -14,6 +14,7 @@ let openedAt = "";
 let watchedRun = ""; // the run that the detour opened with, or the last one that has shown more than its ending
 let opener = null;
 let onToggle = () => {};
+let interceptShortcut = () => false;
 
 export const isOpen = () => !detour.hidden;
 const currentPlace = () => document.getElementById("class-screen").dataset.place;
@@ -50,11 +51,17 @@ function open({ url, place }) {
   detour.prepend(frame);
 }
 
-function close() {
+export function close() {
   if (!isOpen()) return;
   detour.focus(); // Removing a frame that has the focus can leave the keys going nowhere.
   frame.remove();
   setOpen(false);
+}
+
+/** Focus the detour if it's open, or else the slide. A focused control could take Space or the arrows for itself. */
+export function restoreClickerFocus() {
+  const target = isOpen() ? detour : document.querySelector("main");
+  target.focus();
 }
 
 function setUpFrame() {
@@ -150,6 +157,7 @@ function rewind(page) {
 }
 
 function handleShortcut(shortcut) {
+  if (interceptShortcut(shortcut)) return true;
   if (!takesShortcut(shortcut)) return false;
   if (shortcut in STEPS) step(STEPS[shortcut]);
   else if (shortcut === "log" || shortcut === "code") frame.contentDocument?.getElementById(`tab-${shortcut}`)?.click();
@@ -179,8 +187,10 @@ function listenForClicks({ start, end }) {
 /**
  * Show detours in this window, which is the projector or a presentation, and listen for its keys.
  * `afterPresses` calls a function once the screen shows the result of every press so far.
+ * `intercept` gets each shortcut first, even during a detour, and returns true if it has handled it.
  */
-export function showDetours(afterPresses) {
+export function showDetours(afterPresses, intercept = () => false) {
+  interceptShortcut = intercept;
   function start() {
     const run = findRun();
     if (run) open(run);

@@ -13,6 +13,7 @@ const SHORTCUTS = {
   ".": "blank",
   c: "code",
   f: "full-screen",
+  g: "slides",
   l: "log",
   n: "notes",
   w: "what-if",

@@ -1,0 +1,171 @@
+"""Going to any slide of a presentation, and blanking its screen."""
+
+import re
+
+import pytest
+from browser_helpers import PHONE, delayed_network
+from playwright.sync_api import expect
+
+TALK = "/teach/plans/30-minutes/present"
+FIRST_RUN = f"{TALK}?screen=3"
+CLICKER_MOVES = {
+    "Space": 1,
+    "PageDown": 1,
+    "ArrowDown": 1,
+    "ArrowRight": 1,
+    "PageUp": -1,
+    "ArrowUp": -1,
+    "ArrowLeft": -1,
+}
+
+
+def slides(page):
+    return page.get_by_role("list", name="Slides")
+
+
+def press(page, *keys):
+    for key in keys:
+        page.keyboard.press(key)
+
+
+def expect_screen(page, number):
+    expect(page).to_have_url(re.compile(rf"screen={number}\b"))
+    expect(page.locator("#position")).to_have_text(re.compile(f"^{number} of"))
+
+
+def jump(page, title):
+    press(page, "g")
+    link = slides(page).get_by_role("link", name=title)
+    url = link.get_attribute("href")
+    link.click()
+    expect(page).to_have_url(url)
+
+
+def take_over_run(page):
+    """Open "What if?", put the focus inside its frame, and return the frame."""
+    press(page, "w")
+    expect(page.locator("#detour iframe")).to_be_visible()
+    run = page.frame_locator("#detour iframe")
+    run.get_by_test_id("caption").click()
+    return run
+
+
+def is_blank(page):
+    return page.evaluate("getComputedStyle(document.body, '::after').backgroundColor") == "rgb(0, 0, 0)"
+
+
+def test_a_jump_keeps_full_screen_the_notes_and_the_chosen_crash(open_page, violations):
+    page = open_page(f"{TALK}?panel=notes")
+    press(page, "f")
+    page.wait_for_function("() => document.fullscreenElement")
+    jump(page, "Break this worker")
+    page.locator("#crash-A").click()
+    expect(page.locator(".run-title")).to_contain_text("Crash A")
+
+    jump(page, "What to remember")
+
+    expect(page.locator("main h2")).to_have_text("What to remember")
+    expect(page.locator("#class-notes")).to_be_visible()
+    assert "crash=5A" in page.url
+    assert page.evaluate("document.fullscreenElement !== null")
+    press(page, "g")
+    assert violations(page) == []
+    page.evaluate("document.exitFullscreen()")  # This is all that Escape does in full screen.
+    expect(slides(page)).to_be_hidden()
+
+
+@pytest.mark.parametrize("keys", [["Escape"], ["g"], ["Enter"], ["End", "Home", "ArrowDown", "Enter"]], ids="-".join)
+def test_every_clicker_key_works_after_the_list_closes(open_page, keys):
+    page = open_page(FIRST_RUN)
+    page.locator("#position").click()
+    expect(slides(page).get_by_role("link", name="Ada is charged twice")).to_be_focused()
+
+    press(page, *keys)
+
+    expect(slides(page)).to_be_hidden()
+    number = 3
+    for key, move in CLICKER_MOVES.items():
+        press(page, key)
+        number += move
+        expect_screen(page, number)
+
+
+def test_next_closes_the_list_and_moves_on(open_page):
+    page = open_page(FIRST_RUN)
+
+    press(page, "g", "PageDown")
+
+    expect_screen(page, 4)
+    expect(slides(page)).to_be_hidden()
+
+
+def test_a_jump_waits_its_turn_and_a_late_screen_leaves_the_list_open(open_page):
+    page = open_page(FIRST_RUN)
+    with delayed_network(page):
+        press(page, "PageDown", "g", "ArrowUp", "Enter", "PageUp", "g", "End")
+
+    expect_screen(page, 1)
+    expect(slides(page).get_by_role("link").last).to_be_focused()
+
+
+@pytest.mark.parametrize(("title", "number"), [("Ada places an order", 2), ("Ada is charged twice", 3)])
+def test_a_jump_ends_what_if_but_closing_the_list_does_not(open_page, title, number):
+    page = open_page(FIRST_RUN)
+    take_over_run(page)
+    press(page, "g")
+    expect(slides(page)).to_be_visible()
+    press(page, "Escape")
+    expect(slides(page)).to_be_hidden()
+    expect(page.locator("#detour")).to_be_visible()
+
+    jump(page, title)
+
+    expect(page.locator("#detour")).to_be_hidden()
+    press(page, "Space")
+    expect_screen(page, number + 1)
+
+
+@pytest.mark.parametrize("js", [True, False], ids=["JavaScript", "no JavaScript"])
+@pytest.mark.parametrize("viewport", [{"width": 800, "height": 600}, PHONE], ids=["projector", "phone"])
+def test_a_mouse_can_close_the_list_and_reach_its_last_slide(open_page, viewport, js):
+    page = open_page("/teach/plans/90-minutes/present", viewport=viewport, js=js)
+    page.locator("#position").click()
+    expect(slides(page)).to_be_in_viewport(ratio=0.999)
+    page.mouse.click(2, 2)
+    expect(slides(page)).to_be_hidden()
+
+    page.locator("#position").click()
+    last = slides(page).get_by_role("link").last
+    title = last.inner_text()
+    last.click()
+
+    expect(page.locator("main h2")).to_have_text(title)
+    expect(slides(page)).to_be_hidden()
+
+
+def test_a_key_or_a_click_on_a_blank_screen_only_brings_it_back(open_page):
+    page = open_page(FIRST_RUN)
+    for number, key in enumerate(["b", ".", "g", "w", "Escape", *CLICKER_MOVES], start=4):
+        press(page, "b")
+        assert is_blank(page)
+        press(page, key)
+        assert not is_blank(page)
+        press(page, "PageDown")
+        expect_screen(page, number)
+
+    press(page, ".")
+    assert is_blank(page)
+    page.mouse.click(2, 2)
+    assert not is_blank(page)
+
+
+def test_blank_keeps_what_if_open(open_page):
+    page = open_page(FIRST_RUN)
+    run = take_over_run(page)
+
+    press(page, "b")
+    assert is_blank(page)
+    press(page, "Escape")
+
+    assert not is_blank(page)
+    expect(run.get_by_test_id("caption")).to_be_visible()
