@@ -21,7 +21,9 @@ FORMS = {
     "scene": Form("{{ scene URL }}", r" \S+"),
     "slide": Form("{{ slide SENTENCE }}", r" \S.*"),
     "steps": Form("{{ steps STEP STEP }}", r"( \S+)+"),
-    "code": Form("{{ code FILE NAME }} or {{ code FILE NAME body }}", r" \S+ \S+( body)?"),
+    "code": Form(
+        "{{ code FILE NAME }}, {{ code FILE NAME body }} or {{ code FILE NAME untyped }}", r" \S+ \S+( body| untyped)?"
+    ),
     "crash-here": Form("{{ crash-here }}"),
     "fix-it": Form("{{ fix-it }}"),
     "goals": Form("{{ goals ID ID }}", r"( \S+)+"),

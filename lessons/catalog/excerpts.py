@@ -7,6 +7,7 @@ import ast
 import re
 import textwrap
 from collections.abc import Iterator
+from copy import deepcopy
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
@@ -126,9 +127,12 @@ def find_quoted(argument: str, folder: str) -> Excerpt:
     file, name, *options = argument.split()
     if not file.endswith(".py"):
         raise ContentError(f'only a .py file can be quoted, not "{file}"')
-    find = find_body if options == ["body"] else find_definition
     path = file if "/" in file else f"{folder}/{file}"
-    return find(path, name)
+    if options == ["body"]:
+        return find_body(path, name)
+    if options == ["untyped"]:
+        return find_untyped(path, name)
+    return find_definition(path, name)
 
 
 def find_signature(file: str, name: str) -> Excerpt:
@@ -148,6 +152,23 @@ def find_body(file: str, name: str) -> Excerpt:
         statements = statements[1:]
     start = statements[0].lineno
     return Excerpt(file, name, start, whole.lines[start - whole.first_line :])
+
+
+@cache
+def find_untyped(file: str, name: str) -> Excerpt:
+    """Return a function's body under a `def` line with no type hints. Raises LookupError if there is no such function.
+
+    The docstring is left out, and the body keeps its line numbers.
+    """
+    function = _find_function(file, name)
+    parameters = deepcopy(function.args)
+    for node in ast.walk(parameters):
+        if isinstance(node, ast.arg):
+            node.annotation = None
+    indent = " " * function.col_offset
+    signature = f"{indent}def {function.name}({ast.unparse(parameters)}):"
+    body = find_body(file, name)
+    return Excerpt(file, name, body.first_line - 1, (signature, *body.lines))
 
 
 @cache

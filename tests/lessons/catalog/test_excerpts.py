@@ -38,3 +38,12 @@ def test_missing_source_is_an_error():
         excerpts.find_function_at(FILE, 1)
     with pytest.raises(ValueError, match="Title"):
         excerpts.split_markdown(FILE)
+
+
+def test_untyped_function_keeps_its_defaults_and_the_line_numbers_of_its_body():
+    untyped = excerpts.find_untyped(FILE, "JobQueue.fail")
+    signature, *body = untyped.lines
+
+    assert signature == "    def fail(self, token, error, permanent=False):"
+    assert body == excerpts.read_source(FILE).splitlines()[untyped.first_line :][: len(body)]
+    assert '"""' not in untyped.text

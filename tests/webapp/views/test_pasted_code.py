@@ -1,0 +1,88 @@
+"""Learners paste the listings on the lesson's main path into Build it."""
+
+import ast
+from textwrap import indent
+
+import pytest
+
+from lessons.build_it.report import check
+from lessons.build_it.rounds import ROUNDS
+from lessons.catalog import contents
+from lessons.catalog.excerpts import read_source
+from tests.markup import parse_html
+
+STARTER = read_source("build_it/versions/naive.py")
+
+
+@pytest.fixture
+def listings(client):
+    """listings(url) returns the text of each listing on a page's main path, by the name of its function."""
+
+    def read(url):
+        html = client.get(url, follow_redirects=True).text
+        page = parse_html(f"<pre>{html}</pre>")  # The parser keeps indentation only inside <pre>.
+        found = {}
+        for listing in page.select('.main-path .prose [aria-label^="Source of"]'):
+            name = listing["aria-label"].removeprefix("Source of ")
+            found[name] = "\n".join(line.text.rstrip() for line in listing.select(".line"))
+        return found
+
+    return read
+
+
+def find_outside_names(source):
+    """Return the names that some code reads, but neither assigns nor takes as a parameter."""
+    read = set()
+    bound = set()
+    for node in ast.walk(ast.parse(source)):
+        match node:
+            case ast.Name(id=name, ctx=ast.Load()):
+                read.add(name)
+            case ast.Name(id=name) | ast.arg(arg=name) | ast.ExceptHandler(name=name):
+                bound.add(name)
+    return read - bound
+
+
+@pytest.mark.parametrize("round", ROUNDS[:2], ids=lambda round: f"round {round.number}")
+def test_the_fixes_from_chapters_6_and_7_pass_when_pasted(listings, round):
+    consumer = listings("/idempotent-consumer")
+    outbox = listings("/outbox")
+    source = f"""
+def checkout(db, queue, card, order):
+{indent(outbox["pay"], " " * 4)}
+
+{outbox["relay"]}
+
+{consumer["send_receipt"]}
+
+def worker(db, queue, mailer):
+    if job := queue.claim():
+{indent(consumer["credit_points"], " " * 8)}
+        send_receipt(mailer, job)
+        queue.ack(job.token)
+"""
+
+    report = check(source, round)
+
+    assert report.status == "passed", report.story
+
+
+@pytest.mark.parametrize("chapter", contents.lesson(), ids=lambda chapter: chapter.slug)
+def test_a_listing_is_a_function_whose_names_build_it_has_or_explains(listings, chapter):
+    for name, source in listings(chapter.url).items():
+        if not source.startswith("def "):
+            assert name in ("credit_points", "pay"), "Paste these bare lines in the test above."
+            continue
+        for outside_name in find_outside_names(source):
+            story = check(outside_name, ROUNDS[0]).story
+            assert not story.rstrip(".").endswith("is not defined")
+            assert "Did you mean" not in story
+
+
+def test_the_message_about_publish_names_the_call_that_the_starter_uses():
+    enqueue = 'queue.enqueue("order-paid", order)'
+
+    report = check(STARTER.replace(enqueue, 'publish(queue, "order-paid", order)'), ROUNDS[0])
+
+    assert report.status == "error"
+    assert enqueue in report.story
