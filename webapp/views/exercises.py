@@ -48,6 +48,10 @@ def exercise(name: str) -> str:
     return render_template("exercises/exercise.html", **_page_context(exercise, feedback))
 
 
+def _next_exercise(exercise: Exercise) -> Exercise | None:
+    return next((other for other in exercises.exercises() if other.number > exercise.number), None)
+
+
 def _next_chapter(exercise: Exercise) -> Chapter | Page | None:
     """Return the page after the first chapter that links to an exercise."""
     markdown_target = f"(/practice/{exercise.slug})"
@@ -63,7 +67,8 @@ def _page_context(exercise: Exercise, feedback: list[Feedback]) -> dict[str, Any
     return {
         "exercise": exercise,
         "exercise_count": len(exercises.exercises()),
-        "following": _next_chapter(exercise),
+        "next_exercise": _next_exercise(exercise),
+        "next_chapter": _next_chapter(exercise),
         "task": markdown.render(exercise.task, exercise.folder),
         "hints": [markdown.render(hint, exercise.folder) for hint in exercise.hints],
         "explanation": markdown.render(exercise.explanation, exercise.folder),

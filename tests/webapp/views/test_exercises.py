@@ -1,8 +1,9 @@
+from itertools import pairwise
 from urllib.parse import urlencode
 
 import pytest
 
-from lessons.catalog import exercises
+from lessons.catalog import contents, exercises
 
 CORRECT_GUARANTEES = {
     "wallet": "at-least-once",
@@ -32,11 +33,27 @@ def test_page_has_the_title_and_starter_code(soup, exercise):
     assert [area.text for area in page.select("textarea")] == ([exercise.code.starter] if exercise.code else [])
 
 
-def test_every_exercise_leads_on_to_the_chapter_after_the_one_that_links_to_it(soup):
-    onward = {item.slug: soup(f"/practice/{item.slug}").select_one("a[rel=next]") for item in exercises.exercises()}
+def find_link(page, label):
+    link = page.select_one(f'.exercise-nav a:-soup-contains("{label}")')
+    return link and link["href"]
 
-    assert all(onward.values())
-    assert onward["full-jitter"]["href"] == "/dead-letters"
+
+def test_next_exercise_leads_through_every_exercise_in_order(soup):
+    urls = [f"/practice/{exercise.slug}" for exercise in exercises.exercises()]
+
+    assert [find_link(soup(url), "Next exercise") for url in urls] == [*urls[1:], None]
+
+
+def test_an_exercise_continues_the_lesson_after_the_only_chapter_that_links_to_it(soup):
+    for exercise in exercises.exercises():
+        url = f"/practice/{exercise.slug}"
+        (following,) = [after for chapter, after in pairwise(contents.lesson()) if url in chapter.text]
+
+        assert find_link(soup(url), "Continue the lesson") == following.url
+
+
+def test_pick_the_guarantee_comes_after_idempotent_consumers(soup):
+    assert find_link(soup("/practice/pick-the-guarantee"), "Continue the lesson") == contents.chapter("outbox").url
 
 
 @pytest.mark.parametrize(("online", "solved"), [("at-most-once", True), ("at-least-once", False), ("none", False)])
