@@ -71,6 +71,16 @@ def test_every_continue_lands_on_the_next_section_and_lights_its_scene(open_page
             expect(page.get_by_test_id("stage")).to_have_css("filter", "none")
 
 
+@pytest.mark.parametrize("chapter", contents.lesson()[:8], ids=lambda chapter: chapter.slug)
+def test_the_last_continue_brings_the_next_chapters_link_into_view(open_page, chapter):
+    page = open_page(chapter.url, reduced_motion="reduce")
+
+    page.locator(".main-path .continue a").last.click()
+    wait_for_scrolling(page)
+
+    expect(page.locator("#onward [rel=next]")).to_be_in_viewport(ratio=0.99)
+
+
 def test_only_the_scene_on_the_stage_is_lit_even_while_the_next_one_loads(open_page):
     page = open_page("/outbox")
     stage = page.get_by_test_id("stage")
