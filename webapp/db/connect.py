@@ -23,6 +23,10 @@ def open_database(location: str | os.PathLike[str] | None) -> Database:
         return _open_postgres(location)
     if isinstance(location, str) and LOOKS_LIKE_URL.search(location):
         raise DatabaseConfigError("the database must be a file path or a URL that starts with postgresql://")
+    if str(location) == ":memory:":  # Each connection would get an empty database of its own.
+        raise DatabaseConfigError(
+            'the database cannot be ":memory:". Use a temporary folder, such as tmp_path in pytest'
+        )
     return SQLiteDatabase(location or DEFAULT_PATH)
 
 

@@ -7,6 +7,7 @@ from threading import Barrier
 
 import pytest
 
+from webapp import create_app
 from webapp.db import DatabaseConfigError, DatabaseUnavailable, IntegrityError, migrations
 from webapp.db.connect import open_database
 
@@ -112,3 +113,8 @@ def test_an_unknown_schema_is_refused_with_a_way_to_go_on(database, database_url
 
     with pytest.raises((DatabaseConfigError, DatabaseUnavailable), match=f"{reason}.*--database"):
         query(open_database(database_url), "SELECT 1")
+
+
+def test_an_in_memory_database_is_refused_with_an_alternative():
+    with pytest.raises(DatabaseConfigError, match="temporary folder"):
+        create_app({"DATABASE": ":memory:"})
