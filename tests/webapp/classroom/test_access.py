@@ -2,6 +2,7 @@
 
 import io
 import re
+import socket
 import time
 from collections import Counter
 from unittest.mock import Mock
@@ -13,6 +14,7 @@ from tests.webapp.helpers import cookie_name
 from webapp import create_app
 from webapp.classroom import auth, service
 from webapp.http import limits, sse
+from webapp.http.connection import SEND_TIMEOUT_S
 
 CAMPUS = {"REMOTE_ADDR": "198.51.100.7"}
 
@@ -374,3 +376,10 @@ def test_joining_again_counts_once_however_the_code_is_typed(classroom):
 
     assert student.post("/join", data={"code": f" {code[:3]} {code[3:]}"}).location == classroom.url
     assert classroom.attendance() == (1, 1)
+
+
+def test_a_students_stream_cannot_block_forever_on_a_client_that_stops_reading(classroom):
+    browser, server = socket.socketpair()
+
+    with browser, server, classroom.join().get(f"{classroom.url}/stream", environ_base={"queue_lab.socket": server}):
+        assert server.gettimeout() == SEND_TIMEOUT_S

@@ -1,11 +1,11 @@
 import re
+import socket
 from types import SimpleNamespace
 
 import pytest
 from flask import Flask, request
 
-from webapp.http import sse
-from webapp.http.rate_limit import RateLimit
+from webapp.http import connection, limits, rate_limit, sse
 
 
 @pytest.fixture
@@ -85,7 +85,30 @@ def test_stream_ends_at_its_size_limit(client, monkeypatch):
 
 def test_long_streams_share_one_allowance_per_client(app, client, monkeypatch):
     monkeypatch.setattr(sse, "FREE_STREAM_BYTES", 2_500)
-    app.extensions["stream_budget"] = RateLimit(3600, per_client=3_500)
+    monkeypatch.setattr(sse, "CLIENT_BYTES_PER_MINUTE", 3_500)
+    monkeypatch.setattr(rate_limit, "time", SimpleNamespace(monotonic=lambda: 0))  # The allowance never refills.
+    sse.install(app)
 
     assert event_ids(client.get("/")) == [1, 2, 3, 4, 5]
     assert event_ids(client.get("/")) == [1, 2]
+    assert event_ids(client.get("/", environ_base={"REMOTE_ADDR": "192.0.2.1"})) == [1, 2, 3, 4, 5]
+
+
+def test_sending_to_a_client_that_has_stopped_reading_times_out(client, monkeypatch):
+    monkeypatch.setattr(connection, "SEND_TIMEOUT_S", 0.01)
+    browser, server = socket.socketpair()
+
+    with browser, server, client.get("/", environ_base={"queue_lab.socket": server}):
+        assert server.gettimeout(), "Sending would block forever."
+        with pytest.raises(TimeoutError):
+            server.sendall(bytes(1_000_000))
+
+
+def test_stream_without_pauses_lets_other_requests_run_before_each_event(app, client, monkeypatch):
+    app.config["MAX_STREAMS"] = 0
+    rendered_at_each_turn = []
+    monkeypatch.setattr(limits, "yield_to_others", lambda: rendered_at_each_turn.append(len(app.rendered)))
+
+    client.get("/", buffered=True)
+
+    assert rendered_at_each_turn == [0, 1, 2, 3, 4]

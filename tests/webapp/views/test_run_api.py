@@ -5,6 +5,8 @@ import re
 import pytest
 
 from lessons.catalog import excerpts
+from webapp.http import limits
+from webapp.runs import exports
 
 
 def event_ids(response):
@@ -63,3 +65,16 @@ def test_playback_never_reads_a_cookie_because_all_viewers_share_its_events(app,
     monkeypatch.setattr(app.request_class, "cookies", property(lambda _: pytest.fail("read a cookie")))
 
     assert event_ids(client.get(url))
+
+
+@pytest.mark.parametrize("url", ["/redelivery/run.json", "/redelivery/run.txt?steps=1"])
+def test_export_lets_other_requests_run_between_its_parts(client, monkeypatch, url):
+    monkeypatch.setattr(exports, "EXPORT_STEPS_PER_TURN", 2)
+    events = []
+
+    with client.get(url) as response:
+        monkeypatch.setattr(limits, "yield_to_others", lambda: events.append("others"))
+        for _ in response.response:
+            events.append("part")
+
+    assert events[:5] == ["part", "others", "part", "others", "part"]
