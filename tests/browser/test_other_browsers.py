@@ -180,6 +180,8 @@ def test_presenter_jumps_between_slides_and_the_clicker_works_afterward(driver, 
 
     driver.get(f"{server.url}/teach/plans/30-minutes/present")
     find(driver, "#position").click()
+    press(Keys.DOWN)
+    assert find(driver, "#slide-2").value_of_css_property("outline-style") == "solid"
     find(driver, "#slide-5").click()
     find(driver, "#crash-A").click()
     find(driver, "#next[href*='crash=5A']")

@@ -74,7 +74,9 @@ def test_a_jump_keeps_full_screen_the_notes_and_the_chosen_crash(open_page, viol
     expect(slides(page)).to_be_hidden()
 
 
-@pytest.mark.parametrize("keys", [["Escape"], ["g"], ["Enter"], ["End", "Home", "ArrowDown", "Enter"]], ids="-".join)
+@pytest.mark.parametrize(
+    "keys", [["Escape"], ["g"], ["Enter"], ["Space"], ["End", "Home", "ArrowDown", "Enter"]], ids="-".join
+)
 def test_every_clicker_key_works_after_the_list_closes(open_page, keys):
     page = open_page(FIRST_RUN)
     page.locator("#position").click()
@@ -88,6 +90,26 @@ def test_every_clicker_key_works_after_the_list_closes(open_page, keys):
         press(page, key)
         number += move
         expect_screen(page, number)
+
+
+def test_tabbing_out_of_the_list_closes_it(open_page):
+    page = open_page(FIRST_RUN)
+
+    press(page, "g", "End", "Tab")
+
+    expect(page.locator("#next")).to_be_focused()
+    expect(slides(page)).to_be_hidden()
+
+
+def test_a_double_click_on_a_slide_does_not_click_what_appears_under_it(open_page):
+    page = open_page(FIRST_RUN)
+    jump(page, "Break this worker")
+    vote_url = page.url
+
+    page.locator("#crash-C").dispatch_event("click", {"detail": 2})
+
+    press(page, "n")
+    expect(page).to_have_url(f"{vote_url}&panel=notes")
 
 
 def test_next_closes_the_list_and_moves_on(open_page):

@@ -21,7 +21,7 @@ def list_screens(plan: Plan, crash: str | None = None) -> list[flow.State]:
 
 
 def find_first_screens(screens: list[flow.State]) -> dict[int, int]:
-    """Return the number of each item's first screen, from 1, by the item's index."""
+    """Map each item's index to the number of its first screen, counting from 1."""
     numbers: dict[int, int] = {}
     for number, state in enumerate(screens, start=1):
         if state.is_in_item:

@@ -2,6 +2,8 @@
 
 import { restoreClickerFocus } from "./detour.js";
 
+let wasLastClickInList = false;
+
 const findList = () => document.getElementById("slide-list");
 
 export const isListOpen = () => findList().open;
@@ -20,25 +22,37 @@ export function closeList() {
   restoreClickerFocus();
 }
 
-function moveFocus(event) {
+function onKeyDown(event) {
   if (!isListOpen()) return;
   const links = [...findList().querySelectorAll("a")];
   const index = links.indexOf(document.activeElement);
   const targets = { ArrowUp: index - 1, ArrowDown: index + 1, Home: 0, End: links.length - 1 };
-  if (!(event.key in targets)) return;
+  if (event.key in targets) links[targets[event.key]]?.focus();
+  else if (event.key === " ") document.activeElement.click();
+  else return;
   event.preventDefault();
-  event.stopPropagation(); // Otherwise, the arrows would also press Back and Next.
-  links[targets[event.key]]?.focus();
+  event.stopPropagation(); // Otherwise, the key would also press Back or Next.
+}
+
+function onClick(event) {
+  // The second click of a double-click lands on whatever was under the list, which could be an option of a vote.
+  if (wasLastClickInList && event.detail > 1 && !isListOpen()) {
+    event.preventDefault();
+    event.stopPropagation();
+    restoreClickerFocus();
+    return;
+  }
+  wasLastClickInList = findList().contains(event.target);
+  if (!event.target.closest("#position")) return;
+  event.preventDefault();
+  if (isListOpen()) closeList();
+  else openList();
 }
 
 export function setUpList() {
-  document.addEventListener("click", (event) => {
-    if (!event.target.closest("#position")) return;
-    event.preventDefault();
-    if (isListOpen()) closeList();
-    else openList();
-  });
-  document.addEventListener("keydown", moveFocus, { capture: true });
+  document.addEventListener("click", onClick, { capture: true });
+  document.addEventListener("keydown", onKeyDown, { capture: true });
+  // Tabbing out of the list closes it, and leaves the focus where Tab put it.
   document.addEventListener("focusin", ({ target }) => {
     if (!findList().contains(target)) findList().open = false;
   });
