@@ -312,6 +312,7 @@ def test_fault_is_marked_inside_the_helper_that_made_the_call():
         (ADD_POINTS, "breakpoint()", 15, "there is no debugger"),
         ("def checkout", "import sys; sys.stdin.read()\ndef checkout", 1, "can't read the keyboard"),
         (ADD_POINTS, "add_pionts(db, job.payload)", 15, "Did you mean add_points?"),
+        (ADD_POINTS, "Mailer.send_receipt(order)", 15, "Did you mean mailer?"),
         (ADD_POINTS, "add_points(db, job.paylod)", 15, "Did you mean payload?"),
         ("order = job.payload", "pass", 15, "is in `job.payload`"),
         (ADD_POINTS, "order['id']", 15, "keys are order_id, customer_id, email, total_kobo"),

@@ -1,10 +1,12 @@
 """Learners paste the listings on the lesson's main path into Build it."""
 
 import ast
+import builtins
 from textwrap import indent
 
 import pytest
 
+from lessons.build_it.program import HELPERS, LESSON_TYPES, REPLACEMENTS
 from lessons.build_it.report import check
 from lessons.build_it.rounds import ROUNDS
 from lessons.catalog import contents
@@ -43,6 +45,7 @@ def find_outside_names(source):
     return read - bound
 
 
+# From round 3, the learner also has to handle errors, which these listings leave to the worker.
 @pytest.mark.parametrize("round", ROUNDS[:2], ids=lambda round: f"round {round.number}")
 def test_the_fixes_from_chapters_6_and_7_pass_when_pasted(listings, round):
     consumer = listings("/idempotent-consumer")
@@ -68,15 +71,12 @@ def worker(db, queue, mailer):
 
 
 @pytest.mark.parametrize("chapter", contents.lesson(), ids=lambda chapter: chapter.slug)
-def test_a_listing_is_a_function_whose_names_build_it_has_or_explains(listings, chapter):
+def test_build_it_defines_or_explains_every_name_in_a_listing(listings, chapter):
     for name, source in listings(chapter.url).items():
         if not source.startswith("def "):
             assert name in ("credit_points", "pay"), "Paste these bare lines in the test above."
             continue
-        for outside_name in find_outside_names(source):
-            story = check(outside_name, ROUNDS[0]).story
-            assert not story.rstrip(".").endswith("is not defined")
-            assert "Did you mean" not in story
+        assert find_outside_names(source) <= {*vars(builtins), *HELPERS, *LESSON_TYPES, *REPLACEMENTS}
 
 
 def test_the_message_about_publish_names_the_call_that_the_starter_uses():
@@ -85,4 +85,4 @@ def test_the_message_about_publish_names_the_call_that_the_starter_uses():
     report = check(STARTER.replace(enqueue, 'publish(queue, "order-paid", order)'), ROUNDS[0])
 
     assert report.status == "error"
-    assert enqueue in report.story
+    assert "`queue.enqueue(...)`" in report.story
