@@ -71,6 +71,7 @@ def test_every_continue_lands_on_the_next_section_and_lights_its_scene(open_page
             expect(page.get_by_test_id("stage")).to_have_css("filter", "none")
 
 
+# These are the numbered chapters, without the recap and the quiz.
 @pytest.mark.parametrize("chapter", contents.lesson()[:8], ids=lambda chapter: chapter.slug)
 def test_the_last_continue_brings_the_next_chapters_link_into_view(open_page, chapter):
     page = open_page(chapter.url, reduced_motion="reduce")
