@@ -101,21 +101,27 @@ def test_tabbing_out_of_the_list_closes_it(open_page):
     expect(slides(page)).to_be_hidden()
 
 
-def test_a_double_click_on_a_slide_does_not_click_what_appears_under_it(open_page):
+@pytest.mark.parametrize("target", ["#crash-C", ".kicker"])
+def test_a_double_click_on_a_slide_does_not_click_or_select_what_appears_under_it(open_page, target):
     page = open_page(FIRST_RUN)
     jump(page, "Break this worker")
     vote_url = page.url
 
-    page.locator("#crash-C").dispatch_event("click", {"detail": 2})
+    page.locator(target).hover()
+    page.mouse.down(click_count=2)
+    page.mouse.up(click_count=2)
 
     press(page, "n")
     expect(page).to_have_url(f"{vote_url}&panel=notes")
+    assert page.evaluate("getSelection().type") != "Range"
 
 
 def test_next_closes_the_list_and_moves_on(open_page):
     page = open_page(FIRST_RUN)
 
-    press(page, "g", "PageDown")
+    press(page, "g")
+    expect(slides(page)).to_be_visible()
+    press(page, "PageDown")
 
     expect_screen(page, 4)
     expect(slides(page)).to_be_hidden()

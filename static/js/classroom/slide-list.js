@@ -39,6 +39,7 @@ function onClick(event) {
   if (wasLastClickInList && event.detail > 1 && !isListOpen()) {
     event.preventDefault();
     event.stopPropagation();
+    getSelection().removeAllRanges();
     restoreClickerFocus();
     return;
   }
