@@ -58,6 +58,19 @@ def test_a_check_shows_its_verdict_and_the_run_that_failed(open_page):
     expect(page.get_by_test_id("log")).to_contain_text("Worker A crashes")
 
 
+def test_an_undefined_type_in_the_workers_signature_does_not_crash_the_checker(open_page):
+    """The checker reads the worker's signature, and on the browser's Python that evaluates any unquoted hint."""
+    solution = read_source(f"build_it/versions/{ROUNDS[0].solution}.py")
+    source = solution.replace("def worker(db,", "def worker(db: Connection,")
+    assert source != solution
+    page = open_page("/build")
+    write_code(page, source)
+
+    run_code(page)
+
+    expect(page.get_by_role("region", name="Result")).to_have_attribute("data-status", "passed")
+
+
 def test_a_check_during_playback_does_not_ask_for_a_step_of_the_old_run(open_page):
     page = open_page("/build")
     run_code(page)

@@ -6,11 +6,11 @@ from textwrap import indent
 
 import pytest
 
-from lessons.build_it.program import HELPERS, LESSON_TYPES, REPLACEMENTS
+from lessons.build_it.program import HELPERS, REPLACEMENTS
 from lessons.build_it.report import check
 from lessons.build_it.rounds import ROUNDS
 from lessons.catalog import contents
-from lessons.catalog.excerpts import read_source
+from lessons.catalog.excerpts import find_definition, read_source
 from tests.markup import parse_html
 
 STARTER = read_source("build_it/versions/naive.py")
@@ -32,11 +32,22 @@ def listings(client):
     return read
 
 
+def parse_without_hints(source):
+    """Parse a function and drop its type hints, which Build it never evaluates."""
+    tree = ast.parse(source)
+    for node in ast.walk(tree):
+        if isinstance(node, ast.arg | ast.AnnAssign):
+            node.annotation = None
+        elif isinstance(node, ast.FunctionDef):
+            node.returns = None
+    return tree
+
+
 def find_outside_names(source):
-    """Return the names that some code reads, but neither assigns nor takes as a parameter."""
+    """Return the names that some code reads outside its type hints, but neither assigns nor takes as a parameter."""
     read = set()
     bound = set()
-    for node in ast.walk(ast.parse(source)):
+    for node in ast.walk(parse_without_hints(source)):
         match node:
             case ast.Name(id=name, ctx=ast.Load()):
                 read.add(name)
@@ -76,7 +87,18 @@ def test_build_it_defines_or_explains_every_name_in_a_listing(listings, chapter)
         if not source.startswith("def "):
             assert name in ("credit_points", "pay"), "Paste these bare lines in the test above."
             continue
-        assert find_outside_names(source) <= {*vars(builtins), *HELPERS, *LESSON_TYPES, *REPLACEMENTS}
+        assert find_outside_names(source) <= {*vars(builtins), *HELPERS, *REPLACEMENTS}
+
+
+@pytest.mark.integration
+def test_the_colleagues_add_points_passes_round_5_when_pasted_with_a_lock():
+    pasted = find_definition("build_it/capped.py", "add_points").text
+    select = "SELECT points FROM loyalty WHERE customer_id = ?"
+    source = read_source("build_it/versions/with_card.py") + pasted.replace(select, f"{select} FOR UPDATE")
+
+    report = check(source, ROUNDS[4])
+
+    assert report.status == "passed", report.story
 
 
 def test_the_message_about_publish_names_the_call_that_the_starter_uses():
