@@ -101,3 +101,7 @@ def test_a_parser_that_predates_wildcards_is_not_kept_out_of_a_chapter(client):
 @pytest.mark.parametrize(("url", "expected"), [("/", False), ("/retries", True), ("/build?round=2", True)])
 def test_chapters_and_pages_with_a_query_say_nofollow(soup, url, expected):
     assert says_nofollow(soup(url)) == expected
+
+
+def test_the_first_screen_of_a_presentation_says_nofollow(soup):
+    assert says_nofollow(soup("/teach/plans/retries/present"))
