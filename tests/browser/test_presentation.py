@@ -1,6 +1,7 @@
 """Going to any slide of a presentation, and blanking its screen."""
 
 import re
+from string import ascii_letters
 
 import pytest
 from browser_helpers import PHONE, delayed_network
@@ -92,6 +93,32 @@ def test_every_clicker_key_works_after_the_list_closes(open_page, keys):
         expect_screen(page, number)
 
 
+def test_letters_other_than_g_do_nothing_while_the_list_is_open(open_page):
+    page = open_page(FIRST_RUN)
+    press(page, "g")
+
+    press(page, *(letter for letter in ascii_letters if letter not in "gG"))
+
+    expect(slides(page).get_by_role("link", name="Ada is charged twice")).to_be_focused()
+    assert not is_blank(page)
+    press(page, "G")
+    expect(slides(page)).to_be_hidden()
+    press(page, "n")
+    expect(page).to_have_url(f"{FIRST_RUN}&panel=notes")
+
+
+def test_the_list_treats_the_letters_of_a_russian_keyboard_the_same_way(open_page):
+    page = open_page(FIRST_RUN)
+    press(page, "g")
+
+    for key, code in [("т", "KeyN"), ("и", "KeyB"), ("ю", "Period")]:
+        page.dispatch_event(":focus", "keydown", {"key": key, "code": code})
+        expect(slides(page)).to_be_visible()
+
+    page.dispatch_event(":focus", "keydown", {"key": "п", "code": "KeyG"})
+    expect(slides(page)).to_be_hidden()
+
+
 def test_tabbing_out_of_the_list_closes_it(open_page):
     page = open_page(FIRST_RUN)
 
@@ -164,9 +191,10 @@ def test_a_mouse_can_close_the_list_and_reach_its_last_slide(open_page, viewport
 
     page.locator("#position").click()
     last = slides(page).get_by_role("link").last
-    title = last.inner_text()
+    number, title = last.inner_text().split(maxsplit=1)
     last.click()
 
+    expect_screen(page, number)
     expect(page.locator("main h2")).to_have_text(title)
     expect(slides(page)).to_be_hidden()
 

@@ -1,5 +1,6 @@
 // A presentation's list of slides. It works without JavaScript, and this module adds its keys and manages the focus.
 
+import { readShortcut } from "../lib/shortcuts.js";
 import { restoreClickerFocus } from "./detour.js";
 
 let wasLastClickInList = false;
@@ -24,6 +25,12 @@ export function closeList() {
 
 function onKeyDown(event) {
   if (!isListOpen()) return;
+  // A presenter may start typing a slide's title, and its letters mustn't show the notes or blank the screen.
+  const isLetter = /^\p{Letter}$/u.test(event.key);
+  if (isLetter && readShortcut(event) !== "slides") {
+    event.stopPropagation();
+    return;
+  }
   const links = [...findList().querySelectorAll("a")];
   const index = links.indexOf(document.activeElement);
   const targets = { ArrowUp: index - 1, ArrowDown: index + 1, Home: 0, End: links.length - 1 };
