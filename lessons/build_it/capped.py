@@ -10,10 +10,12 @@ from lessons.build_it.shop import Order, points_for
 
 def add_points(db: sqlite3.Connection, order: Order) -> None:
     """Add the order's points, up to a balance of 250."""
-    id, rows = order["customer_id"], db.cursor()
-    rows.row_factory = None  # tuples
+    customer_id = order["customer_id"]
+    cursor = db.cursor()
+    cursor.row_factory = None  # Return rows as tuples.
     sql = "SELECT points FROM loyalty WHERE customer_id = ?"
-    [(balance,)] = rows.execute(sql, [id])
+    cursor.execute(sql, [customer_id])
+    balance = cursor.fetchone()[0]
     balance = min(balance + points_for(order), 250)
     sql = "UPDATE loyalty SET points = ? WHERE customer_id = ?"
-    db.execute(sql, [balance, id])
+    db.execute(sql, [balance, customer_id])
