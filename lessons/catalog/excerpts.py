@@ -25,6 +25,8 @@ class Excerpt:
     name: str
     first_line: int
     lines: tuple[str, ...]
+    linked_line: int | None = None
+    """The line that `url` marks, if that isn't the first line."""
 
     @property
     def text(self) -> str:
@@ -40,7 +42,7 @@ class Excerpt:
         """The page that shows it in its whole file. Only the reference implementation has such pages."""
         if not self.file.startswith("reference/"):
             return None
-        return f"/{self.file}#L{self.first_line}"
+        return f"/{self.file}#L{self.linked_line or self.first_line}"
 
 
 @cache
@@ -158,7 +160,8 @@ def find_body(file: str, name: str) -> Excerpt:
 def find_untyped(file: str, name: str) -> Excerpt:
     """Return a function's body under a `def` line with no type hints. Raises LookupError if there is no such function.
 
-    The docstring is left out, and the body keeps its line numbers.
+    The docstring is left out, and the body keeps its line numbers. The URL marks the body's first line, because the
+    new `def` line isn't in the file.
     """
     function = _find_function(file, name)
     parameters = deepcopy(function.args)
@@ -168,7 +171,7 @@ def find_untyped(file: str, name: str) -> Excerpt:
     indent = " " * function.col_offset
     signature = f"{indent}def {function.name}({ast.unparse(parameters)}):"
     body = find_body(file, name)
-    return Excerpt(file, name, body.first_line - 1, (signature, *body.lines))
+    return Excerpt(file, name, body.first_line - 1, (signature, *body.lines), linked_line=body.first_line)
 
 
 @cache
