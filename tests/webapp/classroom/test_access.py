@@ -1,5 +1,6 @@
 """Permission to teach, control a room, join and vote."""
 
+import hmac
 import io
 import re
 import socket
@@ -31,6 +32,17 @@ def test_the_instructor_key_can_be_pasted_with_spaces(app, client):
 def test_a_short_instructor_key_is_rejected(tmp_path):
     with pytest.raises(ValueError, match="QUEUE_LAB_INSTRUCTOR_KEY"):
         create_app({"DATABASE": tmp_path, "INSTRUCTOR_KEY": "short"})
+
+
+@pytest.mark.parametrize(("key", "status"), [("", 403), ("a key that is long enough", 303)], ids=["no key", "key"])
+def test_a_signed_cookie_only_counts_if_the_server_has_an_instructor_key(app, client, monkeypatch, key, status):
+    """Anyone can sign a cookie with the empty key, which is the default."""
+    monkeypatch.setitem(app.config, "INSTRUCTOR_KEY", key)
+    expires_at = int(time.time()) + 3600
+    signature = hmac.new(key.encode(), f"queue-lab instructor {expires_at}".encode(), "sha256").hexdigest()
+    client.set_cookie(cookie_name(client, auth.SIGN_IN_COOKIE), f"{expires_at}.{signature}")
+
+    assert client.post("/teach", data={"name": "30-minutes"}).status_code == status
 
 
 def test_students_and_other_instructors_cannot_reach_a_rooms_instructor_pages(classroom, open_class):
@@ -115,6 +127,17 @@ def test_a_class_does_not_wait_behind_strangers_at_its_address_or_count_toward_t
     assert [stranger.get("/teach").status_code, classroom.vote(stranger, "A").status_code] == [429, 429]
     assert [classroom.vote(student, "A").status_code, classroom.post("settings", blank=1).status_code] == [200, 200]
     assert len(set(lines) - strangers_lines) == 2
+
+
+@pytest.mark.parametrize("path", ["/teach", "/teach/plans/30-minutes/present", "/teach/{room_id}/speaker"])
+def test_a_stranger_does_not_get_the_instructors_priority_on_a_teaching_page(classroom, client, path):
+    def identify(browser):
+        with browser:  # This keeps the request's context open.
+            browser.get(path.format(room_id=classroom.id))
+            return auth.identify_member()
+
+    assert identify(classroom.instructor).startswith("instructor")
+    assert identify(client) == ""
 
 
 def test_joining_again_does_not_let_an_address_hold_more_streams(classroom, monkeypatch):
