@@ -56,11 +56,13 @@ assert [field.type for field in fields(Event)] == [int, str | None]
 @pytest.mark.parametrize("header", ["", "from __future__ import annotations"])
 def test_the_file_can_still_resolve_the_hints_of_its_functions(header):
     design = """
+from inspect import signature
 from typing import get_type_hints
 
 class Event: pass
 def handle(event: Event, others: "list[Event]") -> int | None: pass
 
+assert signature(handle, eval_str=True).parameters["event"].annotation is Event
 assert get_type_hints(handle) == {"event": Event, "others": list[Event], "return": int | None}
 """
     assert_passes(header + design + SOLUTION)
