@@ -97,14 +97,26 @@ def test_letters_other_than_g_do_nothing_while_the_list_is_open(open_page):
     page = open_page(FIRST_RUN)
     press(page, "g")
 
-    press(page, *(letter for letter in ascii_letters if letter not in "gG"))
+    for letter in sorted(set(ascii_letters) - set("gG")):
+        press(page, letter)
+        expect(slides(page).get_by_role("link", name="Ada is charged twice")).to_be_focused()
+        assert not is_blank(page)
 
-    expect(slides(page).get_by_role("link", name="Ada is charged twice")).to_be_focused()
-    assert not is_blank(page)
     press(page, "G")
     expect(slides(page)).to_be_hidden()
     press(page, "n")
     expect(page).to_have_url(f"{FIRST_RUN}&panel=notes")
+
+
+def test_the_space_after_a_word_does_not_choose_a_slide(open_page):
+    page = open_page(FIRST_RUN)
+    press(page, "g")
+
+    page.keyboard.type("the outbox")
+
+    expect(slides(page)).to_be_visible()
+    press(page, "ArrowUp", "Space")
+    expect_screen(page, 2)
 
 
 def test_the_list_treats_the_letters_of_a_russian_keyboard_the_same_way(open_page):

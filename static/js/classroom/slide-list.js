@@ -4,6 +4,7 @@ import { readShortcut } from "../lib/shortcuts.js";
 import { restoreClickerFocus } from "./detour.js";
 
 let wasLastClickInList = false;
+let wasLastKeyLetter = false;
 
 const findList = () => document.getElementById("slide-list");
 
@@ -12,6 +13,7 @@ export const isListOpen = () => findList().open;
 function openList() {
   const list = findList();
   list.open = true;
+  wasLastKeyLetter = false;
   const link = list.querySelector("[aria-current]") ?? list.querySelector("a");
   link.focus();
   link.scrollIntoView({ block: "center" });
@@ -25,9 +27,11 @@ export function closeList() {
 
 function onKeyDown(event) {
   if (!isListOpen()) return;
-  // A presenter may start typing a slide's title, and its letters mustn't show the notes or blank the screen.
-  const isLetter = /^\p{Letter}$/u.test(event.key);
-  if (isLetter && readShortcut(event) !== "slides") {
+  // Presenters may expect to search by typing, so ignore letters other than G, and the space after a word.
+  const endsWord = event.key === " " && wasLastKeyLetter;
+  wasLastKeyLetter = /^\p{Letter}$/u.test(event.key) && readShortcut(event) !== "slides";
+  if (wasLastKeyLetter || endsWord) {
+    if (endsWord) event.preventDefault(); // Space would scroll the list.
     event.stopPropagation();
     return;
   }
