@@ -112,11 +112,13 @@ def test_the_space_after_a_word_does_not_choose_a_slide(open_page):
     page = open_page(FIRST_RUN)
     press(page, "g")
 
-    page.keyboard.type("the outbox")
+    page.keyboard.type("chapter 7, the outbox")
 
     expect(slides(page)).to_be_visible()
     press(page, "ArrowUp", "Space")
     expect_screen(page, 2)
+    press(page, "g", "x", "Escape", "g", "Space")  # Space also works again in a reopened list.
+    expect(slides(page)).to_be_hidden()
 
 
 def test_the_list_treats_the_letters_of_a_russian_keyboard_the_same_way(open_page):

@@ -4,7 +4,7 @@ import { readShortcut } from "../lib/shortcuts.js";
 import { restoreClickerFocus } from "./detour.js";
 
 let wasLastClickInList = false;
-let wasLastKeyLetter = false;
+let isTyping = false; // From a letter until the next move, Space is part of the text and doesn't choose a slide.
 
 const findList = () => document.getElementById("slide-list");
 
@@ -13,7 +13,7 @@ export const isListOpen = () => findList().open;
 function openList() {
   const list = findList();
   list.open = true;
-  wasLastKeyLetter = false;
+  isTyping = false;
   const link = list.querySelector("[aria-current]") ?? list.querySelector("a");
   link.focus();
   link.scrollIntoView({ block: "center" });
@@ -27,20 +27,24 @@ export function closeList() {
 
 function onKeyDown(event) {
   if (!isListOpen()) return;
-  // Presenters may expect to search by typing, so ignore letters other than G, and the space after a word.
-  const endsWord = event.key === " " && wasLastKeyLetter;
-  wasLastKeyLetter = /^\p{Letter}$/u.test(event.key) && readShortcut(event) !== "slides";
-  if (wasLastKeyLetter || endsWord) {
-    if (endsWord) event.preventDefault(); // Space would scroll the list.
+  // Presenters may expect to search by typing, so letters other than G do nothing.
+  const isLetter = /^\p{Letter}$/u.test(event.key);
+  if (isLetter && readShortcut(event) !== "slides") {
+    isTyping = true;
     event.stopPropagation();
     return;
   }
   const links = [...findList().querySelectorAll("a")];
   const index = links.indexOf(document.activeElement);
   const targets = { ArrowUp: index - 1, ArrowDown: index + 1, Home: 0, End: links.length - 1 };
-  if (event.key in targets) links[targets[event.key]]?.focus();
-  else if (event.key === " ") document.activeElement.click();
-  else return;
+  if (event.key in targets) {
+    isTyping = false;
+    links[targets[event.key]]?.focus();
+  } else if (event.key === " ") {
+    if (!isTyping) document.activeElement.click();
+  } else {
+    return;
+  }
   event.preventDefault();
   event.stopPropagation(); // Otherwise, the key would also press Back or Next.
 }
