@@ -12,7 +12,7 @@ def add_points(db: sqlite3.Connection, order: Order) -> None:
     """Add the order's points, up to a balance of 250."""
     customer_id = order["customer_id"]
     cursor = db.cursor()
-    cursor.row_factory = None  # Ignore db.row_factory.
+    cursor.row_factory = None  # Always return tuples.
     sql = "SELECT points FROM loyalty WHERE customer_id = ?"
     cursor.execute(sql, [customer_id])
     balance = cursor.fetchone()[0]
