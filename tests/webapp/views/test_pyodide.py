@@ -6,6 +6,8 @@ import subprocess
 import sys
 from base64 import b64encode
 from hashlib import sha256
+from pathlib import Path
+from tempfile import mkdtemp
 
 import pytest
 
@@ -17,8 +19,10 @@ from tests.markup import parse_html
 RUN_JOBS = """
 import os
 
+RESULTS_FILE = Path(sys.argv[1])
+
 def end_worker(line):
-    print(dumps([*results, {"slept_on_line": line}]), file=STDERR, flush=True)
+    RESULTS_FILE.write_text(dumps([*results, {"slept_on_line": line}]))
     os._exit(0)
 
 results = []
@@ -26,7 +30,7 @@ for files, job in json.load(sys.stdin):
     install(json.dumps(files))
     results.append(json.loads(run(json.dumps(job), on_sleep=end_worker)))
     results[-1]["html"] = json.loads(render_step(job.get("query", "")))
-print(dumps(results), file=STDERR)
+RESULTS_FILE.write_text(dumps(results))
 """
 
 
@@ -41,8 +45,11 @@ def run_jobs(app, client, tmp_path):
 
     def run_jobs(jobs):
         payload = json.dumps([(bundle | files, job) for files, job in jobs])
-        command = [sys.executable, "-I", "-S", "-c", runner + RUN_JOBS]
-        return json.loads(subprocess.run(command, input=payload, capture_output=True, text=True, check=True).stderr)
+        # The results come back in a file, because a job's output and Python's warnings use the standard streams.
+        results_file = Path(mkdtemp(dir=tmp_path), "results.json")
+        command = [sys.executable, "-I", "-S", "-c", runner + RUN_JOBS, results_file]
+        subprocess.run(command, input=payload, text=True, check=True)
+        return json.loads(results_file.read_text())
 
     return run_jobs
 
