@@ -356,7 +356,7 @@ def test_fault_is_marked_inside_the_helper_that_made_the_call():
         (ADD_POINTS, "while True:\n            try: queue.claim()\n            except: pass", 16, "endless loop"),
         (ADD_POINTS, "db.execute('DROP TABLE loyalty')", 15, "only supports DROP in `SCHEMA`"),
         ("def relay(db, queue)", "def relay(db)", 8, "relay is called as relay(db, queue)"),
-        ("def relay", "async def relay", 8, "must be a plain function"),
+        (ADD_POINTS, "yield", 12, "worker must be a plain function, without `yield`."),
         ("def relay", "def realy", None, "needs a function relay(db, queue)"),
         ("def checkout", "import nothing_here\ndef checkout", 1, "No module named"),
         ("def checkout", "while True: pass\ndef checkout", 1, "endless loop"),

@@ -19,11 +19,10 @@ def assert_passes(source):
     "definition",
     [
         "def read{signature}: pass",
-        "async def read{signature}: pass",
         "class Reader:\n    def read{signature}: pass\nread = Reader.read",
         "def outer():\n    def read{signature}: pass\n    return read\nread = outer()",
     ],
-    ids=["function", "coroutine", "method", "nested function"],
+    ids=["function", "method", "nested function"],
 )
 def test_no_hint_in_a_signature_is_evaluated(definition, hint):
     signature = f"(a: {hint}, /, b: {hint}, *c: {hint}, d: {hint} = 1, **e: {hint}) -> {hint}"
