@@ -1,5 +1,9 @@
+import ast
+import builtins
 import re
 from dataclasses import replace
+from itertools import repeat
+from unittest.mock import Mock
 from urllib.parse import parse_qsl, urlsplit
 
 import pytest
@@ -33,6 +37,10 @@ def test_solution_passes_and_starter_fails(question):
     ("name", "correct", "mistake"),
     [
         ("write-backoff", "random() * longest", "min(cap, random() * base * 2 ** (attempt - 1))"),
+        ("write-backoff", "random() * longest", "int(random() * longest)"),
+        ("write-backoff", "random() * longest", "round(random() * longest)"),
+        ("write-backoff", "random() * longest", "round(random() * longest, 2)"),
+        ("write-backoff", "random() * longest", "round(random() * longest, 6)"),
         ("write-claim", "= now + lease", "+= lease"),
         ("write-failure-policy", "attempt < max", "attempt <= max"),
         ("write-delivery-limit", 'job["attempts"] += 1\n    run(job)', 'run(job)\n    job["attempts"] += 1'),
@@ -42,12 +50,65 @@ def test_solution_passes_and_starter_fails(question):
         ("write-fan-out", ":{subscriber}", ""),
         ("write-backlog-alert", "max(ages, default=0)", "sum(ages) / max(len(ages), 1)"),
         ("write-version-check", "> current", "!= current"),
+        ("write-version-check", '> current["version"]', "== 3"),
+        ("write-version-check", '> current["version"]', ">= 3"),
     ],
 )
 def test_plausible_mistake_fails(name, correct, mistake):
     question = quiz.questions()[name]
 
     assert not check(question, question.solution.replace(correct, mistake)).solved
+
+
+@pytest.mark.parametrize("question", of_kind("write"), ids=lambda question: question.name)
+def test_no_constant_can_replace_a_number_or_a_string_that_the_solution_reads(question, monkeypatch):
+    spy = Mock()
+    monkeypatch.setattr(builtins, "spy", spy, raising=False)
+    accepted = []
+    for expression, source in spy_on_each_read(question.solution):
+        spy.reset_mock()
+        spy.side_effect = lambda value: value
+        assert check(question, source).solved
+        values = [call.args[0] for call in spy.call_args_list]
+
+        for constant in {value for value in values if isinstance(value, int | float | str)}:
+            spy.side_effect = repeat(constant)
+            if check(question, source).solved:
+                accepted.append(f"{constant!r} for {expression}")
+
+    assert accepted == []
+
+
+def spy_on_each_read(source):
+    """Yield each expression that reads a variable or a key, with a copy of the source that passes it through `spy`."""
+    for node in ast.walk(ast.parse(source)):
+        if isinstance(node, ast.Name | ast.Subscript) and isinstance(node.ctx, ast.Load):
+            lines = source.splitlines()
+            line = lines[node.lineno - 1]
+            expression = line[node.col_offset : node.end_col_offset]
+            lines[node.lineno - 1] = f"{line[: node.col_offset]}spy({expression}){line[node.end_col_offset :]}"
+            yield expression, "\n".join(lines)
+
+
+@pytest.mark.parametrize(
+    ("name", "ours", "theirs"),
+    [
+        ("write-backoff", "base * 2 ** (attempt - 1)", "base << (attempt - 1)"),
+        ("write-backoff", "base * 2 ** (attempt - 1)", "base / 2 * 2.0**attempt"),
+        ("write-backoff", "random() * longest", "longest - (1 - random()) * longest"),
+        ("write-claim", "return job\n", "return dict(job)\n"),
+        ("write-idempotency-key", "refund-", "{job['order_id']}-{job['amount']}-"),
+        ("write-version-check", "> current", ">= current"),
+        ("write-version-check", "= update\n", "= dict(update)\n"),
+        ("write-backlog-alert", "max(ages, default=0) > max_wait", "any(age > max_wait for age in ages)"),
+    ],
+)
+def test_another_right_answer_passes(name, ours, theirs):
+    question = quiz.questions()[name]
+    answer = question.solution.replace(ours, theirs)
+
+    assert answer != question.solution
+    assert check(question, answer).solved
 
 
 def test_the_evidence_for_every_question_opens_beside_the_main_path():
