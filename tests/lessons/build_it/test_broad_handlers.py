@@ -1,4 +1,4 @@
-"""A broad `except` doesn't hide a typo, and one that only raises the same error again is left alone."""
+"""A broad `except` doesn't hide a typo, and one that re-raises its error is left alone."""
 
 from textwrap import indent
 
@@ -20,11 +20,20 @@ HIDING = {
     "wrap under the same name": "error = PaymentFailed(error)\nraise error",
     "wrap in a branch": "if not isinstance(error, OSError):\n    raise PaymentFailed from error\nraise",
     "return in a branch": "if not isinstance(error, OSError):\n    return\nraise",
-    "break in a branch": "if not isinstance(error, OSError):\n    break\nraise",
-    "continue in a branch": "if not isinstance(error, OSError):\n    continue\nraise",
+    "wrap in a helper": "def give_up():\n    raise PaymentFailed\ngive_up()\nraise",
 }
-RAISING_AGAIN = ["raise", "raise error", "raise error from None", "print(error)\nraise", "if error: raise\nraise error"]
-LINE_OF_STATEMENT = 6
+RERAISING = {
+    "bare": "raise",
+    "by name": "raise error",
+    "without a cause": "raise error from None",
+    "under another name": "last = error\nraise last",
+    "with its traceback": "raise error.with_traceback(error.__traceback__)",
+    "after a loop": "while True:\n    break\nraise",
+    "unless it is a timeout": "if isinstance(error, TimeoutError):\n    raise PaymentFailed from error\nraise",
+}
+CHARGE = "card.charge(order, idempotency_key=order['order_id'])"
+LINE_OF_STATEMENT = 5
+LINE_OF_HANDLER = 7
 
 
 def define_attempt(statement, handler, caught="Exception"):
@@ -33,11 +42,10 @@ def define_attempt(statement, handler, caught="Exception"):
 class PaymentFailed(Exception): pass
 
 def attempt(card, order):
-    for _ in range(1):
-        try:
-            {statement}
-        except {caught} as error:
-{indent(handler, " " * 12)}
+    try:
+        {statement}
+    except {caught} as error:
+{indent(handler, " " * 8)}
 """
 
 
@@ -61,15 +69,39 @@ def test_a_typo_is_reported_on_its_own_line(typo, message, handler):
     assert report.story.startswith(message)
 
 
-@pytest.mark.parametrize("handler", [HIDING["wrap"], *RAISING_AGAIN])
-def test_a_correct_file_can_wrap_or_raise_the_errors_of_a_service(handler):
-    report = check(charge_with("card.charge(order, idempotency_key=order['order_id'])", handler), ROUNDS[3])
+def test_an_undefined_name_that_the_top_level_wraps_is_reported_on_its_own_line():
+    source = define_attempt("print(ordr)", HIDING["wrap"]) + "attempt(None, None)\n"
+
+    report = check(source + SOLUTION, ROUNDS[3])
+
+    assert report.headline == f"There's an error on line {LINE_OF_STATEMENT}."
+
+
+def test_a_hidden_typo_that_only_a_fault_reaches_is_noted_with_the_failure():
+    statement = f"try: {CHARGE}\n        except OSError: card.chrge(order)"
+
+    report = check(charge_with(statement, HIDING["return in a branch"]), ROUNDS[3])
+
+    assert report.status == "failed"
+    assert report.notes[0].startswith(f"Line {LINE_OF_STATEMENT + 1} raised AttributeError")
+    assert report.notes[0].endswith("Did you mean charge?")
+
+
+def test_a_typo_in_a_handler_is_not_blamed_on_the_error_that_it_caught():
+    report = check(charge_with("raise TimeoutError", "raise PaymentFaild from error"), ROUNDS[3])
+
+    assert report.headline == f"There's an error on line {LINE_OF_HANDLER}."
+    assert report.notes == []
+
+
+def test_a_correct_file_can_wrap_the_errors_of_a_service():
+    report = check(charge_with(CHARGE, HIDING["wrap"]), ROUNDS[3])
 
     assert (report.status, report.notes) == ("passed", [])
 
 
-@pytest.mark.parametrize("handler", RAISING_AGAIN)
-def test_an_error_that_is_raised_again_and_then_handled_is_not_blamed_for_a_failure(handler):
+@pytest.mark.parametrize("handler", RERAISING.values(), ids=RERAISING)
+def test_an_error_that_is_reraised_and_then_handled_is_not_blamed_for_a_failure(handler):
     checkout = NAIVE.replace("card.charge(order)", "try: attempt(card, order)\n    except KeyError: pass")
 
     report = check(define_attempt("order['coupon']", handler) + checkout, ROUNDS[0])
@@ -77,17 +109,15 @@ def test_an_error_that_is_raised_again_and_then_handled_is_not_blamed_for_a_fail
     assert (report.status, report.notes) == ("failed", [])
 
 
-@pytest.mark.parametrize("handler", RAISING_AGAIN)
-def test_a_crash_that_is_raised_again_is_not_said_to_be_caught(handler):
-    source = charge_with("card.charge(order, idempotency_key=order['order_id'])", handler, caught="BaseException")
-
-    report = check(source, ROUNDS[3])
+@pytest.mark.parametrize("handler", ["raise", f"{CHARGE}\nraise"], ids=["at once", "after a call"])
+def test_reraising_a_crash_gets_no_note(handler):
+    report = check(charge_with(CHARGE, handler, caught="BaseException"), ROUNDS[3])
 
     assert (report.status, report.notes) == ("passed", [])
 
 
-def test_a_typo_in_a_handler_is_not_blamed_on_the_error_that_it_caught():
-    report = check(charge_with("raise TimeoutError", "raise PaymentFaild from error"), ROUNDS[3])
+def test_wrapping_a_crash_gets_the_same_note_as_swallowing_it():
+    report = check(charge_with(CHARGE, HIDING["wrap"], caught="BaseException"), ROUNDS[3])
 
-    assert report.story.endswith("Did you mean PaymentFailed?")
-    assert report.notes == []
+    assert report.status == "passed"
+    assert f"line {LINE_OF_HANDLER - 1} caught the simulated crash" in report.notes[0]
