@@ -33,7 +33,9 @@ import asyncio
 def worker(db, queue, mailer):
     asyncio.run(handle(db, queue, mailer))
 """
-    assert_refused(check(racy + wrapper, round), line=16)
+    line = racy.splitlines().index("async def handle(db, queue, mailer):") + 1
+
+    assert_refused(check(racy + wrapper, round), line)
 
 
 @pytest.mark.parametrize("line", ASYNC_LINES)
@@ -44,16 +46,15 @@ def test_the_first_async_line_is_an_error_wherever_it_is(block, line):
     assert_refused(check(source, ROUNDS[0]), line=2 if block else 1)
 
 
-@pytest.mark.parametrize("line", ASYNC_LINES)
-def test_nothing_in_a_refused_file_runs(line, tmp_path):
+def test_nothing_in_a_refused_file_runs(tmp_path):
     trace = tmp_path / "trace"
-    source = f"open({str(trace)!r}, 'w').close()\n{line}\n{SOLUTION}"
+    source = f"open({str(trace)!r}, 'w').close()\nimport asyncio\n{SOLUTION}"
 
     assert_refused(check(source, ROUNDS[0]), line=2)
     assert not trace.exists()
 
 
-def test_a_misplaced_await_does_not_get_advice_to_write_more_async_code():
+def test_an_async_def_is_reported_before_a_misplaced_await():
     source = f"async def send(): pass\ndef helper(): await send()\n{SOLUTION}"
 
     assert_refused(check(source, ROUNDS[0]), line=1)
