@@ -41,6 +41,11 @@ def test_solution_passes_and_starter_fails(question):
         ("write-backoff", "random() * longest", "round(random() * longest)"),
         ("write-backoff", "random() * longest", "round(random() * longest, 2)"),
         ("write-backoff", "random() * longest", "round(random() * longest, 6)"),
+        (
+            "write-backoff",
+            "min(cap, base * 2 ** (attempt - 1))",
+            "base * 2 ** (attempt - 1)\n    if longest > 60: longest = cap",
+        ),
         ("write-claim", "= now + lease", "+= lease"),
         ("write-failure-policy", "attempt < max", "attempt <= max"),
         ("write-delivery-limit", 'job["attempts"] += 1\n    run(job)', 'run(job)\n    job["attempts"] += 1'),
@@ -62,6 +67,7 @@ def test_plausible_mistake_fails(name, correct, mistake):
 
 @pytest.mark.parametrize("question", of_kind("write"), ids=lambda question: question.name)
 def test_no_constant_can_replace_a_number_or_a_string_that_the_solution_reads(question, monkeypatch):
+    """Record the values of each read, and then replace the read with each of those values in turn."""
     spy = Mock()
     monkeypatch.setattr(builtins, "spy", spy, raising=False)
     accepted = []
@@ -83,6 +89,7 @@ def spy_on_each_read(source):
     """Yield each expression that reads a variable or a key, with a copy of the source that passes it through `spy`."""
     for node in ast.walk(ast.parse(source)):
         if isinstance(node, ast.Name | ast.Subscript) and isinstance(node.ctx, ast.Load):
+            assert node.lineno == node.end_lineno
             lines = source.splitlines()
             line = lines[node.lineno - 1]
             expression = line[node.col_offset : node.end_col_offset]
