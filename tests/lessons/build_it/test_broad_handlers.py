@@ -43,7 +43,7 @@ class PaymentFailed(Exception): pass
 
 def attempt(card, order):
     try:
-        {statement}
+{indent(statement, " " * 8)}
     except {caught} as error:
 {indent(handler, " " * 8)}
 """
@@ -78,7 +78,7 @@ def test_an_undefined_name_that_the_top_level_wraps_is_reported_on_its_own_line(
 
 
 def test_a_hidden_typo_that_only_a_fault_reaches_is_noted_with_the_failure():
-    statement = f"try: {CHARGE}\n        except OSError: card.chrge(order)"
+    statement = f"try: {CHARGE}\nexcept OSError: card.chrge(order)"
 
     report = check(charge_with(statement, HIDING["return in a branch"]), ROUNDS[3])
 

@@ -67,7 +67,7 @@ def test_plausible_mistake_fails(name, correct, mistake):
 
 @pytest.mark.parametrize("question", of_kind("write"), ids=lambda question: question.name)
 def test_no_constant_can_replace_a_number_or_a_string_that_the_solution_reads(question, monkeypatch):
-    """Record the values of each read, and then replace the read with each of those values in turn."""
+    """Record the values that each expression takes, and then replace the expression with each value in turn."""
     spy = Mock()
     monkeypatch.setattr(builtins, "spy", spy, raising=False)
     accepted = []
@@ -89,7 +89,7 @@ def spy_on_each_read(source):
     """Yield each expression that reads a variable or a key, with a copy of the source that passes it through `spy`."""
     for node in ast.walk(ast.parse(source)):
         if isinstance(node, ast.Name | ast.Subscript) and isinstance(node.ctx, ast.Load):
-            assert node.lineno == node.end_lineno
+            assert node.lineno == node.end_lineno, "Only an expression on one line can be replaced."
             lines = source.splitlines()
             line = lines[node.lineno - 1]
             expression = line[node.col_offset : node.end_col_offset]
