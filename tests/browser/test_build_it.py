@@ -18,6 +18,7 @@ from lessons.build_it.report import check
 from lessons.build_it.reviews import REVIEWS
 from lessons.build_it.rounds import ROUNDS
 from lessons.catalog.excerpts import read_source
+from tests.lessons.build_it import refusal_cases
 from tests.lessons.build_it.memory_cases import CASES
 from webapp.http import assets
 from webapp.stage.checked_run import CheckedRun
@@ -379,6 +380,22 @@ raise SystemExit(str(len(results)) + " cases passed")
     run_code(page)
 
     expect(page.locator("#story")).to_have_text(f"SystemExit: {len(CASES)} cases passed")
+
+
+def test_threads_and_calls_without_a_fault_point_are_refused_in_pyodide(open_page):
+    page = open_page("/build")
+    calls = [refusal_cases.SEND + code for code in refusal_cases.ESCAPES.values()]
+    for code in [*refusal_cases.THREADS.values(), *calls]:
+        source = refusal_cases.in_checkout(code)
+        write_code(page, source)
+        run_code(page)
+        expect(page.locator("#result"), code).to_contain_text(refusal_cases.expected_headline(source))
+        expect(page.locator("#story"), code).to_contain_text("Build it can't check")
+
+    # The checks share an interpreter, and a refusal mustn't carry over.
+    write_code(page, refusal_cases.SOLUTION)
+    run_code(page)
+    expect(page.locator("#result")).to_have_attribute("data-status", "passed")
 
 
 @pytest.mark.parametrize("viewport", [DESKTOP, PHONE], ids=["laptop", "phone"])
