@@ -1,4 +1,4 @@
-from browser_helpers import PYTHON_TIMEOUT_MS, run_code_and_edit_it, write_code
+from browser_helpers import PYTHON_TIMEOUT_MS, run_code, run_code_and_edit_it, write_code
 from playwright.sync_api import expect
 
 from lessons import quiz
@@ -30,3 +30,36 @@ def test_learner_answers_every_kind_of_question_and_passes(open_page, violations
 
     expect(page.get_by_test_id("score")).to_contain_text("5 of 5")
     assert violations(page) == []
+
+
+def test_only_a_failure_of_the_current_code_has_the_color_of_failure(open_page, violations):
+    page = open_page("/quiz")
+    page.get_by_role("button", name="Start the quiz").click()
+    page.locator(".quiz-steps a").last.click()
+    status = page.locator("[data-status]")
+    expect(status).to_have_text("Python is ready.", timeout=PYTHON_TIMEOUT_MS)
+    gray = status.evaluate("status => getComputedStyle(status).color")
+
+    run_code(page)
+    expect(status).to_contain_text("A test failed. ")
+    expect(status).not_to_have_css("color", gray)
+    assert violations(page) == []
+
+    write_code(page, "1 / 0")
+    expect(status).to_contain_text("Before your edit: A test failed.")
+    expect(status).to_have_css("color", gray)
+
+    run_code(page, "error")
+    expect(status).not_to_have_css("color", gray)
+
+    page.get_by_role("button", name="Reset").click()
+    page.get_by_role("button", name="Keep my code").click()
+    expect(status).to_have_css("color", gray)
+
+    write_code(page, "while True: pass")
+    page.locator("[data-run]").click()
+    expect(status).to_have_text("Running…", timeout=PYTHON_TIMEOUT_MS)
+    expect(status).to_have_css("color", gray)
+    page.get_by_role("button", name="Stop").click()
+    expect(status).to_have_text("Stopped.")
+    expect(status).to_have_css("color", gray)
