@@ -2,6 +2,7 @@ import ast
 import builtins
 import re
 from dataclasses import replace
+from http import HTTPStatus
 from itertools import repeat
 from unittest.mock import Mock
 from urllib.parse import parse_qsl, urlsplit
@@ -48,6 +49,7 @@ def test_solution_passes_and_starter_fails(question):
         ),
         ("write-claim", "= now + lease", "+= lease"),
         ("write-failure-policy", "attempt < max", "attempt <= max"),
+        ("write-failure-policy", "status >= 500", "status > 429"),
         ("write-delivery-limit", 'job["attempts"] += 1\n    run(job)', 'run(job)\n    job["attempts"] += 1'),
         ("write-idempotent-consumer", "with db.transaction()", "if True"),
         ("write-idempotency-key", "refund_id", "order_id"),
@@ -57,12 +59,38 @@ def test_solution_passes_and_starter_fails(question):
         ("write-version-check", "> current", "!= current"),
         ("write-version-check", '> current["version"]', "== 3"),
         ("write-version-check", '> current["version"]', ">= 3"),
+        ("write-version-check", "] = update", '] = {**(current or update), "version": update["version"]}'),
+        ("write-version-check", "] = update", '] = update\n    else: current["price"] = update["price"]'),
+        ("write-version-check", "latest[update", "latest.clear(); latest[update"),
+        ("write-version-check", "latest[update", "if current: latest.clear()\n        latest[update"),
     ],
 )
 def test_plausible_mistake_fails(name, correct, mistake):
     question = quiz.questions()[name]
 
     assert not check(question, question.solution.replace(correct, mistake)).solved
+
+
+@pytest.mark.parametrize("status", [status.value for status in HTTPStatus if status >= 500])
+def test_a_failure_policy_must_retry_every_5xx_status(status):
+    question = quiz.questions()["write-failure-policy"]
+
+    assert not check(question, question.solution.replace(">= 500", f">= 500 and status != {status}")).solved
+
+
+@pytest.mark.parametrize(
+    ("name", "ours", "theirs"),
+    [
+        ("write-failure-policy", "transient =", "import http; status = http.HTTPStatus(status); transient ="),
+        ("write-version-check", "] = update", '] = {"price": update["price"], "version": update["version"]}'),
+        ("write-version-check", "> current", ">= current"),
+    ],
+)
+def test_another_correct_answer_passes(name, ours, theirs):
+    question = quiz.questions()[name]
+
+    assert ours in question.solution
+    assert check(question, question.solution.replace(ours, theirs)).solved
 
 
 @pytest.mark.parametrize("question", of_kind("write"), ids=lambda question: question.name)
