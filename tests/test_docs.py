@@ -11,11 +11,13 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+from browser_helpers import TIMEOUT_MS, find_chromium
 
 from lessons.authoring.predictions import resolve
 from lessons.authoring.scenes import parse_sections
 from lessons.chapters.c05_redelivery import diagram, programs, questions, scenarios
 from tests.lessons.chapters.helpers import find_cramped_boxes
+from tests.tiers import skip_or_fail
 from webapp import create_app
 from webapp.stage.svg import render_picture
 
@@ -26,14 +28,42 @@ def read(name):
     return (ROOT / name).read_text(encoding="utf-8")
 
 
-@pytest.mark.integration
-def test_the_example_of_a_page_level_test_passes(tmp_path, monkeypatch):
+def run_as_test_file(markdown, folder, monkeypatch):
+    """Put all of a text's Python blocks in one file, and run pytest on it."""
     # This variable may hold options such as --slow, which pytest doesn't know outside this repository.
     monkeypatch.delenv("PYTEST_ADDOPTS", raising=False)
-    example = re.search(r"```python\n(.*?)```", read("docs/page-tests.md"), re.DOTALL)[1]
-    (tmp_path / "test_example.py").write_text(example, encoding="utf-8")
+    examples = re.findall(r"```python\n(.*?)```", markdown, re.DOTALL)
+    (folder / "test_example.py").write_text("\n\n".join(examples), encoding="utf-8")
 
-    subprocess.run([sys.executable, "-m", "pytest", "-q"], cwd=tmp_path, check=True)
+    subprocess.run([sys.executable, "-m", "pytest", "-q"], cwd=folder, check=True)
+
+
+@pytest.mark.integration
+def test_the_examples_of_page_level_tests_pass(tmp_path, monkeypatch):
+    run_as_test_file(read("docs/page-tests.md").partition("## In a browser")[0], tmp_path, monkeypatch)
+
+
+@pytest.mark.integration
+@pytest.mark.browser
+def test_the_example_of_a_browser_test_passes(tmp_path, monkeypatch):
+    chromium = find_chromium()
+    if not chromium:
+        skip_or_fail("Chromium was not found. Install it, or set QUEUE_LAB_CHROMIUM to its path.")
+    # This stands in for pytest-playwright, which our own tests don't use.
+    conftest = f"""
+import pytest
+from playwright.sync_api import expect, sync_playwright
+
+expect.set_options(timeout={TIMEOUT_MS})
+
+@pytest.fixture
+def page():
+    with sync_playwright() as playwright:
+        yield playwright.chromium.launch(executable_path={chromium!r}, args=["--disable-gpu"]).new_page()
+"""
+    (tmp_path / "conftest.py").write_text(conftest, encoding="utf-8")
+
+    run_as_test_file(read("docs/page-tests.md").partition("## In a browser")[2], tmp_path, monkeypatch)
 
 
 def test_each_example_in_the_authors_guide_imports_every_name_that_it_uses(tmp_path):
