@@ -245,7 +245,7 @@ def test_step_that_is_still_rendering_gives_way_to_a_new_check_or_to_back(open_p
     step_back = "document.getElementById('step-back').click(); await new Promise(setTimeout)"
 
     page.evaluate(f"async () => {{ {step_back}; document.querySelector('[data-run]').click(); }}")
-    expect(page.locator("[data-outcome]")).to_have_attribute("data-outcome", "ok")
+    expect(page.locator("[data-outcome]")).to_have_attribute("data-outcome", "ok", timeout=PYTHON_TIMEOUT_MS)
     assert page.locator("#status").text_content() == ""
 
     page.evaluate(f"async () => {{ {step_back}; history.back(); }}")
@@ -283,7 +283,7 @@ sys.modules["webapp.stage.checked_run"].CheckedRun.render = lambda run, query: {
     run_code(page)
     expect(page.locator("#stage")).to_have_text("Mine")
 
-    with page.expect_response("**/progress/solved/build-1"):
+    with page.expect_response("**/progress/solved/build-1", timeout=PYTHON_TIMEOUT_MS):
         run_code(page)  # The hostile stage is now on the page when the pass is saved.
     assert set(posts) == {"/progress/solved/build-1"}
 
