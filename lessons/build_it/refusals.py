@@ -1,8 +1,8 @@
 """Stop a check when a running file does something that faults can't reach.
 
-A *refusal* is the error for starting a thread, or for a call that would get no fault point (see `Process.call`).
-Raising it isn't enough, because a bare `except` or a finalizer can swallow it, so `Program.refuse` records it too.
-It belongs to the whole check rather than to one trial, because a finalizer can run after its trial has ended.
+The check refuses to start a thread, or to make a call that would get no fault point (see `Process.call`). Raising an
+error isn't enough, because a bare `except` or a finalizer can swallow it, so `Program.refuse` records it too.
+The refusal belongs to the whole check rather than to one trial, because a finalizer can run after its trial has ended.
 """
 
 import gc
@@ -12,29 +12,23 @@ from contextlib import contextmanager
 
 from lessons.build_it.program import NO_THREADS, Program, current_line
 
-FINALIZER_WORDS = {"__del__", "weakref", "yield"}
-"""A file needs one of these to run code when an object is freed. Freeing a generator runs its `finally` blocks."""
-
 
 @contextmanager
 def enforce_refusals(program: Program) -> Iterator[None]:
-    """Surround a whole check, and clean up after the file. Raises CodeError if anything was refused."""
+    """Surround a whole check. Raises CodeError at its end if anything was refused."""
     with _refuse_threads(program):
-        try:
-            yield
-        finally:
-            # Closing a log handler and freeing an object can both run the file's code, so they come before the verdict.
-            program.reset_logging()
-            if program.words & FINALIZER_WORDS:  # A full collection is too slow to do for every file.
-                gc.collect()
-            program.raise_if_refused()
+        yield
+        if program.may_have_finalizers:  # A full collection is too slow to do for every file.
+            gc.collect()
+    program.raise_if_refused()
 
 
 @contextmanager
-def pause_garbage_collector() -> Iterator[None]:
-    """Keep the collector out of a trial, where it would run a finalizer in whichever process happened to be active."""
+def postpone_finalizers(program: Program) -> Iterator[None]:
+    """Pause the garbage collector for a trial, so that it can't run a finalizer in whichever process is active."""
     was_enabled = gc.isenabled()
-    gc.disable()
+    if program.may_have_finalizers:
+        gc.disable()
     try:
         yield
     finally:
@@ -53,7 +47,7 @@ def _refuse_threads(program: Program) -> Iterator[None]:
             program.refuse(NO_THREADS)
         real_start(self)
 
-    # A `finally` block could wait forever for the refused thread. Events, queues and futures all wait on a Condition.
+    # An `__exit__` or a `__del__` could wait forever for the refused thread. Event, Queue and Future all wait here.
     def wait(self: threading.Condition, timeout: float | None = None) -> bool:
         if current_line():
             program.raise_if_refused()

@@ -38,7 +38,6 @@ ESCAPES = {
     "returned object": "return OnDelete(send)",
     "object in a traceback": "later = OnDelete(send)\nraise ValueError",
     "object in a cycle": "later = OnDelete(send)\nlater.itself = later",
-    "cycle among much garbage": "later = OnDelete(send)\nlater.itself = later\ndel later\n[[] for _ in range(9000)]",
     "global object": "globals().setdefault('later', []).append(OnDelete(send))",
     "weak reference": "later = set()\nweakref.finalize(later, send)\nreturn later",
     "generator": "def steps():\n    try: yield\n    finally: send()\nlater = steps()\nnext(later)\nreturn later",

@@ -1,6 +1,7 @@
 """Build it refuses threads, child processes, and any other call that would get no fault point."""
 
 import gc
+import json
 import subprocess
 import sys
 import threading
@@ -26,7 +27,7 @@ from tests.lessons.build_it.refusal_cases import (
     in_checkout,
 )
 
-NO_THREADS = "Build it can't check code that starts a thread or a process."
+NO_THREADS = "Build it can't check code that starts a thread or uses multiprocessing."
 NO_FAULT_POINT = "Build it can't check a call to"
 PLACES = pytest.mark.parametrize("place", [at_top_level, in_checkout])
 
@@ -45,8 +46,13 @@ def assert_refused(source, message, round=ROUNDS[0]):
     assert report.story.startswith(message)
 
 
+def replace(source, old, new):
+    assert old in source
+    return source.replace(old, new)
+
+
 def without_outbox(source):
-    return source.replace('add_to_outbox(db, "order-paid", order)', "pass")
+    return replace(source, 'add_to_outbox(db, "order-paid", order)', "pass")
 
 
 @pytest.mark.parametrize("round", ROUNDS, ids=lambda round: round.slug)
@@ -74,7 +80,7 @@ def test_a_thread_that_only_a_fault_reaches_is_refused():
     [
         f"try: {START}\nexcept: pass\ntrace()",
         f"try: {START}\nexcept: trace(); raise",
-        f"try: {START}\nfinally: threading.Event().wait(0.001); trace()",
+        f"try: {START}\nfinally: trace()",
         f"with contextlib.suppress(BaseException): {START}\nthreading.Event().wait(0.001); trace()",
         f"with contextlib.suppress(BaseException): {START}\nfor _ in [1]: trace()",
     ],
@@ -142,6 +148,15 @@ def test_a_refused_call_has_no_effect(call):
         assert list(database.read_committed("SELECT status FROM orders")) == [("paid",)]
 
 
+def test_the_garbage_collector_cannot_give_a_finalizers_call_to_a_running_process(quiet_finalizers):
+    set_off_the_collector = "\ndel later\n[[] for _ in range(50_000)]"
+    program = Program(in_checkout(SEND + ESCAPES["object in a cycle"] + set_off_the_collector), ROUNDS[0])
+    with closing(create_database(program)) as database:
+        trial = run_trial(program, database, ROUNDS[0], Schedule(ONE_ORDER))
+
+    assert {point.process for point in trial.injector.points if point.call.name == "enqueue"} == {"the relay"}
+
+
 def test_a_finalizer_does_not_hide_the_typo_that_set_it_off(quiet_finalizers):
     assert_refused(in_checkout(f"later = OnDelete(queue.claim)\nprint(ordr)  {MARK}"), "NameError")
 
@@ -157,6 +172,7 @@ ALLOWED = {
     "copied context": "contextvars.copy_context().run(db.execute, 'SELECT 1')",
     "rollback": "db.execute('BEGIN')\ncontextvars.Context().run(db.rollback)",
     "finalizer after a crash": SEND + "later = OnDelete(send)\nsend()",
+    "log handler after a crash": SEND + ESCAPES["log handler that closes"] + "\nsend()\ndel later.close",
 }
 
 
@@ -171,17 +187,27 @@ def test_a_log_handler_can_hold_the_queue_of_another_process():
         "handler.emit = lambda record: queue.pending\n"
         "logging.getLogger('shop').addHandler(handler)"
     )
-    source = source.replace("mark_sent(db, id)", "mark_sent(db, id); logging.getLogger('shop').error('Sent')")
+    source = replace(source, "mark_sent(db, id)", "mark_sent(db, id); logging.getLogger('shop').error('Sent')")
 
     assert check(source, ROUNDS[1]).status == "passed"
 
 
-def test_the_command_prints_no_traceback_for_a_finalizer_that_outlives_the_check(tmp_path):
+@pytest.mark.parametrize(
+    "source",
+    [
+        in_checkout("later = OnDelete(queue.claim)\nprint(ordr)"),
+        in_checkout(f"later = OnDelete(lambda: print('closed'))\n{START}"),
+        at_top_level(f"later = OnDelete(lambda: threading.Event().wait())\n{START}"),
+        at_top_level(f"import atexit\natexit.register(threading.Event().wait)\n{START}"),
+    ],
+    ids=["finalizer calls", "finalizer prints", "finalizer waits", "exit handler waits"],
+)
+def test_a_files_cleanup_does_not_disturb_the_command(source, tmp_path):
     file = tmp_path / "checkout.py"
-    file.write_text(in_checkout(f"later = OnDelete(queue.claim)\n{START}"))
+    file.write_text(source)
+    command = [sys.executable, "-m", "webapp.cli", "check", "--json", file]
 
-    result = subprocess.run([sys.executable, "-m", "webapp.cli", "check", file], capture_output=True, text=True)
+    result = subprocess.run(command, capture_output=True, text=True, timeout=120)
 
-    assert result.returncode == 3
-    assert NO_THREADS in result.stdout
+    assert json.loads(result.stdout)["status"] == "error"
     assert "Traceback" not in result.stderr
