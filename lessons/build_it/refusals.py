@@ -1,7 +1,7 @@
 """Stop a check when a running file does something that faults can't reach.
 
-The check refuses to start a thread, or to make a call that would get no fault point (see `Process.call`). Raising an
-error isn't enough, because a bare `except` or a finalizer can swallow it, so `Program.refuse` records it too.
+The file isn't allowed to start a thread, or make a call that would get no fault point (see `Process.call`). Raising
+an error isn't enough, because a bare `except` or a finalizer can swallow it, so `Program.refuse` records it too.
 The refusal belongs to the whole check rather than to one trial, because a finalizer can run after its trial has ended.
 """
 

@@ -29,6 +29,10 @@ THREADS = {
     "caught": f"try: {START}\nexcept: pass",
     "suppressed": f"with contextlib.suppress(BaseException): {START}",
     "replaced by another error": f"try: {START}\nfinally: raise ValueError",
+    "joined by a log handler": (
+        "thread = threading.Thread()\nhandler = logging.Handler()\nhandler.close = thread.join\n"
+        f"logging.root.addHandler(handler)\nthread.start()  {MARK}"
+    ),
     "tried again": f"try: {START}\nfinally: threading.Thread().start()",
 }
 SEND = f"def send(): queue.enqueue('order-paid', order)  {MARK}\n"
