@@ -25,6 +25,7 @@ from tests.lessons.build_it.designs import (
     schema,
     source_of,
 )
+from tests.lessons.leases import check_leases_expire_on_time
 from webapp.stage.export import report_lines
 
 NAIVE, SOLUTION = (read_source(f"build_it/versions/{name}.py") for name in ("naive", "with_outbox"))
@@ -37,6 +38,14 @@ def test_story_of_each_start(round, snapshot):
     report = check(read_source(f"build_it/versions/{round.start}.py"), round)
 
     assert "".join(report_lines(report, is_last=True)) == snapshot
+
+
+def test_a_replay_shows_a_lease_expire_in_the_middle_of_a_sleep():
+    source = NAIVE.replace(ADD_POINTS, f"import time; time.sleep(45); {ADD_POINTS}")
+    run = check(source, ROUNDS[0]).run
+
+    assert run.end.steps(facts.LeaseExpired)
+    check_leases_expire_on_time(run.recording)
 
 
 def test_a_worker_that_edits_its_payload_does_not_change_the_next_delivery():

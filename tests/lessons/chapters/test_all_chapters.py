@@ -18,6 +18,7 @@ from lessons.reference import backoff, fan_out, idempotent_consumer, outbox
 from lessons.reference.job_queue import JobQueue
 from lessons.reference.worker import Worker
 from lessons.simulation import facts
+from tests.lessons.leases import check_leases_expire_on_time
 from webapp.stage.svg import render_diagram
 from webapp.stage.wires import route_wires
 
@@ -79,6 +80,11 @@ def test_a_run_is_repeatable_and_ends_with_a_verdict(scenario):
     assert scenario.play().recording.version == run.recording.version
     assert not run.recording.truncated
     assert scenario.interactive or run.outcome().status != "pending"
+
+
+@SCENARIOS
+def test_a_run_with_the_default_settings_opens_with_its_intro(scenario):
+    assert scenario.play().caption(1) == scenario.intro
 
 
 @SCENARIOS
@@ -187,6 +193,7 @@ def check_any_settings(scenario, examples):
         if scenario.slug != "dead-letters/atomic-replay":  # This scenario is about losing a job.
             assert not run.end.steps(facts.Vanished)
         check_unfinished_work_is_mentioned(run)
+        check_leases_expire_on_time(run.recording)
 
     check()
 

@@ -7,6 +7,7 @@ from lessons.authoring.queue_factory import make_queue
 from lessons.reference.hardened_queue import IdConflict, Policy
 from lessons.simulation import facts, narration
 from lessons.simulation.program_helpers import process
+from tests.lessons.leases import check_leases_expire_on_time
 
 LEASE_MS = 30
 BASIC_FACTS = {
@@ -110,9 +111,25 @@ def test_folded_state_agrees_with_the_real_queue_after_every_random_operation(pl
             assert (step.fact.cause or 0) < step.number
         for step in recording.by_kind[facts.ClockAdvanced]:
             assert len(set(step.fact.due)) == len(step.fact.due), f"seed {seed}"
+        check_leases_expire_on_time(recording)
         seen |= set(recording.by_kind)
 
     assert EXPECTED_FACTS[kind] - seen == set()
+
+
+def test_one_advance_stops_at_the_end_of_every_lease_in_every_queue(play):
+    def program(recorder):
+        long = make_queue(recorder, name="long", lease_ms=70)
+        short = make_queue(recorder, name="short", lease_ms=20)
+        for queue in (long, short):
+            queue.enqueue("task", {})
+            queue.claim()
+        recorder.clock.call_at(30, short.claim)  # This lease begins during the advance.
+        recorder.clock.advance(100)
+
+    expiries = play(program).by_kind[facts.LeaseExpired]
+
+    assert [(step.fact.job.queue, step.at_ms) for step in expiries] == [("short", 20), ("short", 50), ("long", 70)]
 
 
 def test_duplicate_says_where_the_original_is(play):
