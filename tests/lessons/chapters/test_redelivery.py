@@ -1,8 +1,13 @@
+from itertools import product
+
 import pytest
 
 from lessons.catalog import contents
 from lessons.chapters.c05_redelivery.outcomes import lost_jobs
 from lessons.simulation import facts
+from tests.lessons.leases import check_leases_expire_on_time
+
+WARNING = "But the lease expired first, which risks a duplicate."
 
 
 def play(name, **settings):
@@ -112,3 +117,61 @@ def test_a_worker_whose_renewal_is_rejected_sends_nothing():
 def test_a_worker_whose_renewal_is_rejected_keeps_polling():
     run = play("blocked-renewal", renewal="token")
     assert run.end.latest(facts.PolledEmpty, actor="worker A").number > run.step_number("renewal-rejected")
+
+
+@pytest.fixture(scope="module")
+def slow_jobs():
+    """Return runs whose leases end before, at and after a poll, a heartbeat and the end of the job."""
+    settings = product(range(5_000, 55_000, 5_000), [None, 10_000, 35_000], ["basic", "hardened"])
+    return [
+        play("short-lease", lease_ms=lease_ms, heartbeat_ms=heartbeat_ms, queue=queue)
+        for lease_ms, heartbeat_ms, queue in settings
+    ]
+
+
+def test_a_slow_jobs_lease_expires_when_its_claim_said_it_would(slow_jobs):
+    for run in slow_jobs:
+        check_leases_expire_on_time(run.recording)
+
+
+def test_a_cooldown_is_described_at_its_full_length():
+    run = play("short-lease", queue="hardened")
+    captions = [run.caption(step.number) for step in run.end.steps(facts.LeaseExpired)]
+    assert {caption.partition("delays the job by ")[2] for caption in captions if "delays" in caption} == {"30 s."}
+
+
+def test_a_slow_job_gets_a_warning_only_for_one_receipt_after_an_expiry(slow_jobs):
+    seen = set()
+    for run in slow_jobs:
+        has_one_receipt = len(senders(run)) == 1
+        has_expired = bool(run.end.steps(facts.LeaseExpired))
+        outcome = run.outcome()
+        assert (outcome.status == "good") == has_one_receipt, run.params
+        assert (WARNING in outcome.summary) == (has_one_receipt and has_expired), run.params
+        seen.add((has_one_receipt, has_expired))
+    assert seen == {(True, True), (True, False), (False, True)}
+
+
+@pytest.mark.parametrize("renewal", ["id", "token"])
+@pytest.mark.parametrize("blocked_ms", [1_000, 19_999, 20_000, 40_001, 60_000, 300_000])
+def test_surviving_an_expiry_is_luck_only_when_renewing_by_id(blocked_ms, renewal):
+    outcome = play("blocked-renewal", blocked_ms=blocked_ms, renewal=renewal).outcome()
+    assert outcome.status == "good"
+    assert (WARNING in outcome.summary) == (renewal == "id" and blocked_ms >= 20_000)
+
+
+@pytest.mark.parametrize(
+    ("renewal", "reason"),
+    [("id", "worker B has already finished job-1"), ("token", "worker A no longer holds the lease on job-1")],
+)
+def test_a_rejected_renewal_is_explained_by_what_its_queue_checks(renewal, reason):
+    run = play("blocked-renewal", blocked_ms=60_000, renewal=renewal)
+    assert run.caption("renewal-rejected") == f"The queue rejects worker A's renewal, because {reason}."
+
+
+@pytest.mark.parametrize("on_sigterm", ["ignore", "drain", "release"])
+@pytest.mark.parametrize("work_ms", [10_000, 17_500])
+def test_a_clean_shutdown_is_luck_only_if_sigterm_was_ignored(work_ms, on_sigterm):
+    outcome = play("deploy", on_sigterm=on_sigterm, work_ms=work_ms).outcome()
+    assert outcome.status == "good"
+    assert ("was lucky" in outcome.summary) == (on_sigterm == "ignore")
