@@ -82,6 +82,22 @@ def test_programs_run_and_solution_prints_the_expected_output(slug, capsys):
         assert output == code.expected_output
 
 
+@pytest.mark.parametrize(
+    "line",
+    [
+        "id, phone, order_id = message",
+        "message = OrderShipped(**message._asdict())",
+        "assert repr(message) == repr(OrderShipped(*message))",
+    ],
+)
+def test_sms_consumer_gets_the_named_tuple_that_the_starter_declares(line):
+    solution = exercises.exercise("sms-consumer").code.solution
+    source = solution.replace("if message.id in", f"{line}\n        if message.id in")
+
+    assert source != solution
+    assert check("sms-consumer", source).solved
+
+
 def test_every_exercise_has_a_task_hints_and_an_explanation():
     incomplete = [item.slug for item in exercises.exercises() if not (item.task and item.hints and item.explanation)]
 
