@@ -398,6 +398,15 @@ def test_threads_and_calls_without_a_fault_point_are_refused_in_pyodide(open_pag
     expect(page.locator("#result")).to_have_attribute("data-status", "passed")
 
 
+@pytest.mark.parametrize("source", refusal_cases.GENERATORS.values(), ids=refusal_cases.GENERATORS)
+def test_a_caught_error_does_not_keep_a_generator_alive_in_pyodide(open_page, source):
+    page = open_page("/build?round=3")
+    write_code(page, source)
+    run_code(page)
+
+    expect(page.locator("#result")).to_have_attribute("data-status", "passed")
+
+
 @pytest.mark.parametrize("viewport", [DESKTOP, PHONE], ids=["laptop", "phone"])
 def test_long_search_shows_its_progress_and_can_be_stopped(open_page, viewport):
     page = open_page("/build?round=5", viewport=viewport)

@@ -1,4 +1,4 @@
-"""Files that Build it must refuse. A browser test checks them in Pyodide too."""
+"""Files that Build it must refuse, and similar ones that it must accept. A browser test checks them in Pyodide too."""
 
 from textwrap import indent
 
@@ -49,6 +49,46 @@ ESCAPES = {
     "inside a call": "class Value:\n    def __conform__(self, protocol): send()\ndb.execute('SELECT ?', [Value()])",
 }
 """Ways to call `send` where it would get no fault point."""
+
+RELAY_WITH_A_GENERATOR = """
+def pending(db):
+    done = []
+    try:
+        for id, type, payload in unsent_messages(db):
+            yield type, payload
+            done.append(id)
+    finally:
+        for id in done:
+            mark_sent(db, id)
+
+def relay(db, queue):
+    messages = pending(db)
+    for type, payload in messages:
+        try:
+            queue.enqueue(type, payload)
+        except (ConnectionError, TimeoutError):
+            break
+"""
+WORKER_WITH_A_GENERATOR = """
+def query_afterward(db):
+    try:
+        yield
+    finally:
+        db.execute("SELECT 1")
+
+work = worker
+
+def worker(db, queue, mailer):
+    cleanup = query_afterward(db)
+    next(cleanup)
+    try:
+        work(db, queue, mailer)
+    except (ConnectionError, TimeoutError):
+        pass
+"""
+ROUND_3_SOLUTION = read_source("build_it/versions/with_dead_letters.py")
+GENERATORS = {"relay": ROUND_3_SOLUTION + RELAY_WITH_A_GENERATOR, "worker": ROUND_3_SOLUTION + WORKER_WITH_A_GENERATOR}
+"""Solutions to round 3 that leave a generator unfinished. Its `finally` block makes a call as the function returns."""
 
 
 def at_top_level(code):

@@ -18,6 +18,7 @@ from lessons.build_it.schedules import ONE_ORDER, Schedule
 from lessons.build_it.trial import create_database
 from tests.lessons.build_it.refusal_cases import (
     ESCAPES,
+    GENERATORS,
     MARK,
     SEND,
     START,
@@ -179,6 +180,13 @@ ALLOWED = {
 @pytest.mark.parametrize("code", ALLOWED.values(), ids=ALLOWED)
 def test_code_that_hides_no_call_still_passes(code, quiet_finalizers):
     assert check(in_checkout(code), ROUNDS[1]).status == "passed"
+
+
+@pytest.mark.parametrize("source", GENERATORS.values(), ids=GENERATORS)
+def test_a_caught_error_does_not_keep_a_generator_alive(source, quiet_finalizers):
+    report = check(source, ROUNDS[2])
+
+    assert report.status == "passed", report.story
 
 
 def test_a_log_handler_can_hold_the_queue_of_another_process():
