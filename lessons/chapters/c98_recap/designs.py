@@ -21,6 +21,10 @@ class Design(NamedTuple):
         return self.worker is not None
 
     @property
+    def deletes_on_claim(self) -> bool:
+        return self.worker is programs.work_without_ack
+
+    @property
     def has_outbox(self) -> bool:
         return self.checkout is programs.checkout_with_outbox
 

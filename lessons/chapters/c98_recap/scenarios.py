@@ -52,7 +52,7 @@ def run_design(settings: DesignSettings, recorder: Recorder) -> None:
     db = open_database(recorder, programs.ORDER)
     design = DESIGNS[settings.design]
     basic_queue = make_queue(recorder)
-    queue = DeletesOnClaim(basic_queue) if design.worker is programs.work_without_ack else basic_queue
+    queue = DeletesOnClaim(basic_queue) if design.deletes_on_claim else basic_queue
     if crash := CRASH_POINTS.get(settings.crash):
         recorder.faults.planned.append(Fault("crash", crash.process, crash.point))
     recorder.play(programs.place_one_order, db, recorder.faults.wrap(queue), design)

@@ -1,5 +1,7 @@
 """The recap's whole shop, and its table of every place that a design can crash."""
 
+import re
+
 import pytest
 
 from lessons.catalog import contents
@@ -218,3 +220,18 @@ def test_the_arrow_to_loyalty_lights_up_only_when_the_points_are_added():
             lit_steps.append(number)
 
     assert lit_steps == [step.number for step in run.end.steps(facts.RowsWritten, table="loyalty")]
+
+
+def drawn_lease_and_ack_words(design, crash):
+    run = contents.scenario("recap/crash").play(design=design, crash=crash)
+    pictures = "".join(render_diagram(run.scenario.diagram(run.at(number))) for number in run.stops)
+    return set(re.findall(r"\b(?:lease|leased|ack|acked|unacked)\b", pictures))
+
+
+@pytest.mark.parametrize("crash", ["none", *CRASH_POINTS])
+def test_the_design_without_a_lease_draws_no_lease_and_no_ack(crash):
+    assert drawn_lease_and_ack_words("enqueue-after-commit", crash) == set()
+
+
+def test_the_design_with_an_early_ack_draws_its_lease_and_its_ack():
+    assert drawn_lease_and_ack_words("early-ack", "none") >= {"leased", "ack", "acked"}

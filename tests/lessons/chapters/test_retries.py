@@ -133,3 +133,9 @@ def test_jitter_lowers_the_peak_with_every_delay_that_the_puzzle_offers():
         runs = [scenario.play(base_ms=base_ms, jitter=jitter) for jitter in ("none", "equal", "full")]
         none, equal, full = (count_traffic(run.end).retry_peak for run in runs)
         assert none > equal > full, delay
+
+
+@pytest.mark.parametrize("slug", ["retries", "retries/long-outage", "retries/retry-after"])
+def test_the_opening_describes_an_outage_only_if_there_is_one(slug):
+    assert play(slug, outage_ms=0).caption(1) == "Ada's order needs a receipt, and the mail provider is up."
+    assert play(slug, outage_ms=1).caption(1) == contents.scenario(slug).intro
