@@ -6,6 +6,7 @@ import pytest
 
 from lessons.catalog import contents
 from tests.markup import parse_html
+from webapp.stage.svg import SANS_CHAR_WIDTH
 from webapp.stage.timeline import AXIS_HEIGHT, LABEL_WIDTH, ROW_HEIGHT, WIDTH, render_timeline, step_positions
 
 RUNS = [
@@ -64,3 +65,11 @@ def test_every_step_has_some_width_and_half_of_the_axis_goes_to_elapsed_time():
     elapsed = {6: 1 / 3, 8: 2 / 3}  # The clock advances by 10 s and then by 20 s.
     assert positions[0] == LABEL_WIDTH
     assert shares == pytest.approx([(1 / run.last + elapsed.get(number, 0)) / 2 for number in range(1, run.last + 1)])
+
+
+@pytest.mark.parametrize("max_attempts", range(1, 11))
+def test_the_last_time_on_the_axis_is_not_cut_off(max_attempts):
+    run = contents.scenario("dead-letters/poison").play(max_attempts=max_attempts)
+    label = parse_html(render_timeline(run.recording, run.last)).select("text.middle")[-1]
+
+    assert float(label["x"]) + len(label.text) * SANS_CHAR_WIDTH / 2 <= WIDTH
