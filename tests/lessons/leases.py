@@ -16,6 +16,6 @@ def check_leases_expire_on_time(recording):
                 ends_ms[fact.job] = fact.leased_until_ms
             case facts.LeaseExpired():
                 end_ms = ends_ms.pop(fact.job)
-                assert step.at_ms == end_ms, f"step {step.number} comes before its lease ends"
+                assert step.at_ms == end_ms, f"the expiry at step {step.number} is early"
             case facts.Acked() | facts.RetryScheduled() | facts.DeadLettered() | facts.Released():
                 ends_ms.pop(fact.job, None)
