@@ -76,7 +76,7 @@ def query_afterward(db):
     finally:
         db.execute("SELECT 1")
 
-work = worker  # The original worker catches InvalidAddress.
+work = worker  # Reuse the original worker, which catches InvalidAddress.
 
 def worker(db, queue, mailer):
     cleanup = query_afterward(db)

@@ -156,7 +156,7 @@ def test_a_slow_job_gets_a_warning_only_for_one_receipt_after_an_expiry(slow_job
 @pytest.mark.parametrize("renewal", ["id", "token"])
 @pytest.mark.parametrize("blocked_ms", [1_000, 19_999, 20_000, 40_001, 60_000, 300_000])
 def test_surviving_an_expiry_is_luck_only_when_renewing_by_id(blocked_ms, renewal):
-    """The lease expires 20 s into the block. Worker B then runs the job for 20 s, so these values avoid that time."""
+    """A block of more than 20 s and up to 40 s can cause a duplicate, so these values avoid that range."""
     outcome = play("blocked-renewal", blocked_ms=blocked_ms, renewal=renewal).outcome()
     assert outcome.status == "good"
     assert (WARNING in outcome.summary) == (renewal == "id" and blocked_ms >= 20_000)

@@ -68,7 +68,7 @@ def test_every_step_has_some_width_and_half_of_the_axis_goes_to_elapsed_time():
 
 
 @pytest.mark.parametrize("max_attempts", range(1, 11))
-def test_the_last_time_on_the_axis_is_not_cut_off(max_attempts):
+def test_no_time_on_the_axis_is_cut_off(max_attempts):
     run = contents.scenario("dead-letters/poison").play(max_attempts=max_attempts)
     label = parse_html(render_timeline(run.recording, run.last)).select("text.middle")[-1]
 
