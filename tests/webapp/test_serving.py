@@ -171,3 +171,20 @@ def test_gunicorn_exits_without_a_traceback_if_a_setting_is_wrong(name, value):
     assert "queue-lab: " in result.stderr
     assert "Traceback" not in result.stderr
     assert "hunter2" not in result.stderr
+
+
+@pytest.mark.parametrize(
+    ("command", "status"),
+    [([sys.executable, "-m", "webapp.cli", "--port", "0"], 2), ([*GUNICORN, "--bind", "127.0.0.1:0"], 4)],
+    ids=["queue-lab", "gunicorn"],
+)
+def test_an_old_sqlite_is_reported_without_a_traceback(tmp_path, command, status):
+    old_sqlite = "import sqlite3\nsqlite3.sqlite_version = '3.34.0'\nsqlite3.sqlite_version_info = (3, 34, 0)\n"
+    (tmp_path / "sitecustomize.py").write_text(old_sqlite)
+    env = os.environ | {"PYTHONPATH": str(tmp_path), "QUEUE_LAB_DATABASE": str(tmp_path)}
+
+    result = subprocess.run(command, env=env, capture_output=True, text=True, timeout=60)
+
+    assert result.returncode == status
+    assert "queue-lab: SQLite 3.35 or later is required, and this Python has 3.34.0\n" in result.stderr
+    assert "Traceback" not in result.stderr

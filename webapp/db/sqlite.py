@@ -15,13 +15,13 @@ from contextlib import contextmanager, nullcontext, suppress
 from pathlib import Path
 from typing import Any, TypeVar
 
+from lessons.simulation import sqlite_version
 from webapp.db import migrations
 from webapp.db.base import Connection, Database, DatabaseUnavailable, IntegrityError, QueryResult
 
 DEFAULT_FILENAME = "queue-lab.sqlite3"
 BUSY_TIMEOUT_S = 2.5  # Less than the 3 seconds after which pages give up on a background request.
 POLL_INTERVAL_S = 0.1
-MIN_SQLITE_VERSION = (3, 35)  # This version added the RETURNING clause.
 
 T = TypeVar("T")
 FileSignature = tuple[int, ...] | None
@@ -141,8 +141,8 @@ class SQLiteDatabase(Database):
             self._idle.append((raw, _file_signature(self.path)))
 
     def _connect(self) -> sqlite3.Connection:
-        if sqlite3.sqlite_version_info < MIN_SQLITE_VERSION:
-            raise DatabaseUnavailable(f"SQLite 3.35 or later is required, and this Python has {sqlite3.sqlite_version}")
+        if problem := sqlite_version.find_problem():
+            raise DatabaseUnavailable(problem)
         _create_private_file(self.path)
         raw = sqlite3.connect(
             self.path, timeout=0, isolation_level=None, check_same_thread=False, detect_types=sqlite3.PARSE_DECLTYPES
