@@ -46,7 +46,7 @@ def test_405_lists_the_allowed_methods(client):
 
 
 def test_500_hides_the_exception_and_keeps_the_security_headers(make_app):
-    app = make_app(TESTING=False)
+    app = make_app(TESTING=False, DEBUG=False)
     app.add_url_rule("/a/b/fail", "fail", lambda: {}["secret"])
     response = app.test_client().get("/a/b/fail")
 
