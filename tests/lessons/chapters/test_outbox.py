@@ -92,3 +92,19 @@ def test_a_cursor_skips_a_row_that_commits_late():
 def test_a_claim_left_by_a_crashed_relay_lets_a_later_row_overtake():
     assert recipients("outbox/held-row") == ["Bola", "Ada"]
     assert recipients("outbox/held-row", relay="in-order") == ["Ada", "Bola"]
+
+
+@pytest.mark.parametrize(("not_found", "warns"), [("retry", True), ("give-up", False)])
+def test_a_retry_that_rescues_an_early_job_is_not_presented_as_a_fix(not_found, warns):
+    outcome = contents.scenario("outbox/enqueue-first").play(not_found=not_found).outcome()
+    assert outcome.summary.endswith("The retry worked only because checkout didn't crash.") == warns
+
+
+def test_a_provider_that_supports_keys_starts_with_none_received():
+    runs = [scenario.play() for scenario in contents.chapter("outbox").scenarios]
+    runs.append(contents.scenario("outbox/relay-crash").play(key=True))
+    boxes = [box for run in runs for box in run.scenario.diagram(run.at(1)).boxes]
+
+    providers = {box.title for box in boxes if box.empty == "no keys received"}
+
+    assert providers == {"Mail provider", "Payment provider"}
