@@ -177,3 +177,11 @@ def test_a_clean_shutdown_is_luck_only_if_sigterm_was_ignored(work_ms, on_sigter
     outcome = play("deploy", on_sigterm=on_sigterm, work_ms=work_ms).outcome()
     assert outcome.status == "good"
     assert ("was lucky" in outcome.summary) == (on_sigterm == "ignore")
+
+
+def test_a_duplicate_invoice_is_marked():
+    run = play("prefetch", ack="after", crash="before-ack")
+
+    (invoices,) = (box for box in run.scenario.diagram(run.end).boxes if box.title == "Invoices")
+
+    assert [card.note for card in invoices.cards if card.tone == "bad"] == ["duplicate"]
