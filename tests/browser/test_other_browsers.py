@@ -172,6 +172,20 @@ def test_presenter_changes_a_setting_of_a_slides_run_and_the_clicker_works_after
     find(driver, ".run[data-step='5']")
 
 
+def test_play_runs_what_settings_shows(driver, server):
+    from selenium.webdriver.support.select import Select
+
+    driver.set_window_size(1366, 800)
+    driver.get(f"{server.url}/dead-letters/poison?step=last&tab=settings&pace=20")
+    Select(find(driver, "#setting-queue")).select_by_value("hardened")
+    find(driver, Stage.PLAY).click()
+    find(driver, "#stage:has(#step-forward[aria-disabled]) [data-testid=outcome][data-status=good]")
+
+    find(driver, "#reset-settings").click()
+    find(driver, "#stage:not([aria-busy]) [data-url]:not([data-url*=hardened])")
+    assert find(driver, "#setting-queue").get_property("value") == "basic"
+
+
 def test_presenter_jumps_between_slides_and_the_clicker_works_afterward(driver, server):
     from selenium.webdriver import ActionChains, Keys
 

@@ -1,0 +1,218 @@
+"""The page runs the experiment that the learner set up in Settings or on Compare."""
+
+import re
+
+import pytest
+from browser_helpers import DESKTOP, PHONE, SIDEWAYS_TABLET, delayed_network
+from playwright.sync_api import expect
+
+SLOW_JOB = "/redelivery/short-lease?step=3&tab=settings&skip=1"
+
+
+def setting(page, name):
+    return page.locator(f"form.settings [name='{name}']")
+
+
+def wait_for_stage(page):
+    expect(page.locator("#stage[aria-busy]")).to_have_count(0)
+
+
+def click(page, selector):
+    page.locator(selector).click()
+    wait_for_stage(page)
+
+
+def play(page):
+    """Press Play, and return the URL of the stream that it opens."""
+    with page.expect_request("**/stream?*") as stream:
+        page.get_by_test_id("play").click()
+    return stream.value.url
+
+
+def choose_speed(page, name):
+    page.get_by_label("More options").click()
+    page.get_by_role("link", name=name, exact=True).click()
+    wait_for_stage(page)
+
+
+@pytest.mark.parametrize("viewport", [DESKTOP, PHONE], ids=["desktop", "phone"])
+def test_play_runs_an_edit_from_the_first_step_and_shows_the_run(open_page, viewport):
+    page = open_page("/dead-letters/poison?step=last&pace=20", viewport=viewport)
+    click(page, "#tab-settings")
+    setting(page, "queue").select_option(label="Hardened")
+
+    assert "step=1&" in play(page)
+
+    expect(page.get_by_test_id("outcome")).to_have_attribute("data-status", "good")
+    expect(page.get_by_test_id("caption")).to_be_in_viewport()
+    expect(setting(page, "queue")).to_have_value("hardened")
+
+
+def test_play_resumes_after_the_server_has_rewritten_a_value(open_page):
+    page = open_page(SLOW_JOB)
+    for text in ("60s", "60 s"):  # The second one leaves the run as it is.
+        setting(page, "lease").fill(text)
+        setting(page, "lease").press("Enter")
+        expect(setting(page, "lease")).to_have_value("1m")
+    click(page, "#step-back")
+
+    assert "step=1&" not in play(page)
+
+
+def test_play_runs_an_edit_to_a_run_that_has_only_one_step(open_page):
+    page = open_page("/job-queue/by-hand?step=1&tab=settings&pace=20")
+    expect(page.get_by_test_id("play")).to_have_attribute("aria-disabled", "true")
+    setting(page, "ops").fill("enqueue claim.A")
+
+    play(page)
+
+    expect(page.get_by_test_id("caption")).to_contain_text("claims")
+
+
+def test_play_plays_nothing_until_a_refused_value_is_corrected(open_page):
+    page = open_page(SLOW_JOB, errors=("400",), viewport=PHONE)
+    setting(page, "lease").fill("soon")
+
+    for earlier_press in ("#play", "#step-forward", ".settings [type=submit]"):
+        click(page, earlier_press)
+        click(page, "#play")
+        expect(page.get_by_role("alert")).to_be_in_viewport()
+        expect(setting(page, "lease")).to_have_value("soon")
+        assert page.get_by_test_id("play").inner_text().strip() != "Pause"
+
+    setting(page, "lease").fill("50s")
+    assert "lease=50s" in play(page)
+
+
+def test_a_control_discards_an_edit_even_if_it_chooses_the_same_run(open_page):
+    page = open_page("/redelivery/short-lease?step=last&tab=settings")
+    setting(page, "lease").fill("50s")
+
+    click(page, "#control-lease-30s")
+
+    expect(setting(page, "lease")).to_have_value("30s")
+    assert "lease=" not in play(page)
+
+
+def test_a_button_in_the_diagram_discards_edits(open_page):
+    page = open_page("/job-queue/by-hand?step=1&tab=settings")
+    setting(page, "queue").select_option("hardened")
+
+    page.get_by_test_id("diagram").get_by_role("link", name="Enqueue").click()
+
+    expect(setting(page, "ops")).to_have_value("enqueue")
+    expect(setting(page, "queue")).to_have_value("basic")
+
+
+def test_another_scenario_does_not_inherit_edits(open_page):
+    page = open_page("/retries?step=1&tab=settings")
+    setting(page, "base").fill("9s")
+    click(page, "#other-runs")
+
+    with delayed_network(page):
+        page.get_by_test_id("scenarios").locator("[href*=crowd]").click()
+        setting(page, "jitter").select_option("equal")
+
+    expect(page).to_have_url(re.compile("/crowd"))
+    expect(setting(page, "base")).not_to_have_value("9s")
+    expect(setting(page, "jitter")).to_have_value("none")
+
+
+def test_edits_survive_every_playback_control_and_the_end_of_the_stream(open_page):
+    page = open_page(f"{SLOW_JOB}&play=1&pace=5000")
+    setting(page, "lease").fill("50s")
+    for selector in ("#play", "#step-forward", "#step-back", "#seek", "#tab-settings"):
+        click(page, selector)
+        expect(setting(page, "lease")).to_have_value("50s")
+    assert "lease=50s" in play(page)
+
+    setting(page, "lease").fill("55s")
+    choose_speed(page, "Fast")
+    expect(page.get_by_test_id("play")).to_have_text("Play again")
+    assert "lease=55s" in play(page)
+
+
+def test_an_edit_made_during_a_slow_request_survives_it(open_page):
+    page = open_page(SLOW_JOB)
+    setting(page, "lease").fill("50s")
+
+    with delayed_network(page):
+        setting(page, "lease").press("Enter")
+        setting(page, "lease").fill("30s")
+        setting(page, "work").fill("5s")
+        page.keyboard.press("Home")
+    expect(page).to_have_url(re.compile("lease=50s"))
+    page.keyboard.type("4")
+
+    expect(setting(page, "lease")).to_have_value("30s")
+    expect(setting(page, "work")).to_have_value("45s")
+
+
+def test_edits_survive_a_failed_request(open_page):
+    page = open_page(SLOW_JOB, intercept=True, errors=("ERR_FAILED",))
+    setting(page, "lease").fill("50s")
+
+    page.route("**/short-lease?*", lambda route: route.abort())
+    for selector in ("#play", "#control-lease-30s", "#reset-settings"):
+        click(page, selector)
+    page.unroute("**/short-lease?*")
+
+    assert "lease=50s" in play(page)
+
+
+def test_back_does_not_restore_a_choice_that_was_never_run(open_page):
+    page = open_page("/dead-letters/poison?step=last&tab=settings")
+    setting(page, "queue").select_option("hardened")
+    page.goto("/glossary")
+
+    page.go_back()
+
+    expect(setting(page, "queue")).to_have_value("basic")
+
+
+@pytest.mark.parametrize("viewport", [{"width": 640, "height": 360}, SIDEWAYS_TABLET, DESKTOP])
+def test_run_stays_in_view_beside_the_fields(open_page, viewport):
+    page = open_page("/retries?step=last", viewport=viewport)
+    click(page, "#tab-settings")
+    run = page.get_by_role("button", name="Run", exact=True)
+
+    for field in page.locator(".settings .field").all():
+        field.scroll_into_view_if_needed()
+        expect(run).to_be_in_viewport(ratio=0.99)
+        box = field.bounding_box()
+        assert box["x"] + box["width"] <= run.bounding_box()["x"]
+
+
+def test_settings_opens_at_its_top_and_keeps_its_place_during_a_step(open_page):
+    page = open_page("/retries?step=2&tab=code")
+    panel = page.get_by_test_id("panel")
+    panel.evaluate("panel => panel.scrollTo(0, 200)")
+
+    click(page, "#tab-settings")
+    expect(panel).to_have_js_property("scrollTop", 0)
+
+    panel.evaluate("panel => panel.scrollTo(0, 20)")
+    click(page, "#step-forward")
+    expect(panel).not_to_have_js_property("scrollTop", 0)
+
+
+def test_play_on_compare_runs_both_sides_edits_at_the_chosen_speed(open_page):
+    page = open_page("/redelivery/compare?step=7")
+    setting(page, "a.lease").fill("1m")
+    setting(page, "b.heartbeat").fill("never")
+    choose_speed(page, "Slow")
+
+    assert "step=1&pace=2800" in play(page)
+
+    titles = page.locator(".side .caption")
+    expect(titles).to_have_text(["Lease: 60 s", "Lease: 30 s"])
+    expect(titles.first).to_be_in_viewport()
+
+
+def test_play_on_compare_explains_a_refused_value(open_page):
+    page = open_page("/redelivery/compare", errors=("400",))
+    setting(page, "b.lease").fill("soon")
+
+    page.get_by_test_id("play").click()
+
+    expect(page.get_by_role("main")).to_contain_text("b.lease must be a duration")
