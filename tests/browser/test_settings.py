@@ -205,8 +205,9 @@ def test_settings_opens_at_its_top_and_keeps_its_place_during_a_step(open_page):
     expect(panel).not_to_have_js_property("scrollTop", 0)
 
 
-def test_play_on_compare_runs_both_sides_edits_at_the_chosen_speed(open_page):
-    page = open_page("/redelivery/compare?step=7")
+@pytest.mark.parametrize("viewport", [DESKTOP, PHONE], ids=["desktop", "phone"])
+def test_play_on_compare_shows_both_sides_edits_at_the_chosen_speed(open_page, viewport):
+    page = open_page("/redelivery/compare?step=7", viewport=viewport)
     setting(page, "a.lease").fill("1m")
     setting(page, "b.heartbeat").fill("never")
     choose_speed(page, "Slow")
@@ -216,6 +217,12 @@ def test_play_on_compare_runs_both_sides_edits_at_the_chosen_speed(open_page):
     titles = page.locator(".side .caption")
     expect(titles).to_have_text(["Lease: 60 s", "Lease: 30 s"])
     expect(titles.first).to_be_in_viewport()
+    page.wait_for_function(
+        """() => {
+          const box = (selector) => document.querySelector(selector).getBoundingClientRect();
+          return box(".side .diagram").bottom <= box(".playback").top;
+        }"""
+    )
 
 
 def test_play_on_compare_explains_a_refused_value(open_page):
