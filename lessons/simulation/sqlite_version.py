@@ -8,5 +8,6 @@ MINIMUM = (3, 35)  # This version added the RETURNING clause.
 def find_problem() -> str | None:
     """Return a message for the user if this Python's SQLite is too old."""
     if sqlite3.sqlite_version_info < MINIMUM:
-        return f"SQLite 3.35 or later is required, and this Python has {sqlite3.sqlite_version}"
+        major, minor = MINIMUM
+        return f"SQLite {major}.{minor} or later is required, and this Python has {sqlite3.sqlite_version}"
     return None

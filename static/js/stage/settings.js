@@ -1,30 +1,29 @@
 // Keeps the settings form in step with the stage. An edit is a field whose value differs from the run on the stage.
-// htmx's morph can't do this for us, because it keeps or overwrites a field depending on whether its markup changed.
+// htmx's morph keeps what is in a field unless its markup changes. That is enough for a stream, which never changes the
+// form, but after any other update the fields have to be filled in again.
 
 /** Controls that stay within the run on the stage. Every other control chooses a run, and so discards the edits. */
 const KEEPS_EDITS = ".playback, #tab-settings";
 
 export const settingsForm = () => document.querySelector("#stage form.settings");
 const fields = () => [...document.querySelectorAll("#stage [data-run-value]")];
-const isEdited = (field) => field.value !== field.dataset.runValue;
-const valuesByName = (fields) => new Map(fields.map((field) => [field.name, field.value]));
 
-export const hasEdits = () => fields().some(isEdited);
-
-/** Return the values that the learner gives up by using the control `source`, by field name. */
-export function findDiscardedValues(source) {
-  if (source?.closest(KEEPS_EDITS)) return new Map();
-  return valuesByName(fields());
-}
+export const hasEdits = () => fields().some((field) => field.value !== field.dataset.runValue);
 
 /**
- * Return a function that fills in the form after the stage has been updated.
- * It keeps every edit that isn't in `discarded`, which includes anything typed while the update was loading.
+ * Return the values, by field name, that a field must differ from to survive the update that `source` is starting.
+ * If that control discards edits, these are the current values, so only what is typed while the update loads survives.
  */
-export function rememberEdits(discarded) {
+export function readBaseline(source) {
+  const keepsEdits = source?.closest(KEEPS_EDITS);
+  return new Map(fields().map((field) => [field.name, keepsEdits ? field.dataset.runValue : field.value]));
+}
+
+/** Return a function that fills in the form after an update, keeping the values that now differ from `baseline`. */
+export function rememberEdits(baseline) {
   const action = settingsForm()?.action;
-  const isKept = (field) => (discarded.has(field.name) ? field.value !== discarded.get(field.name) : isEdited(field));
-  const edits = valuesByName(fields().filter(isKept));
+  const edited = fields().filter((field) => field.value !== baseline.get(field.name));
+  const edits = new Map(edited.map((field) => [field.name, field.value]));
   return () => {
     const form = settingsForm();
     if (!form) return;
