@@ -169,6 +169,29 @@ def test_edits_survive_a_failed_request(open_page):
     assert "lease=50s" in play(page)
 
 
+def test_edits_survive_a_stream_that_never_opens(open_page):
+    page = open_page(SLOW_JOB, intercept=True, errors=("ERR_FAILED", "Failed to fetch"))
+    page.route("**/stream?*", lambda route: route.abort())
+
+    with page.expect_request("**/stream?*"), delayed_network(page):
+        page.get_by_test_id("play").click()
+        setting(page, "lease").fill("50s")
+
+    expect(page.get_by_test_id("play")).to_have_text("Play")
+    wait_for_stage(page)
+    expect(setting(page, "lease")).to_have_value("50s")
+
+
+def test_a_menu_drops_an_edit_that_the_new_run_does_not_offer(open_page):
+    page = open_page("/redelivery/prefetch?step=last&tab=settings")
+
+    with delayed_network(page):
+        page.locator("#control-prefetch-1").click()
+        setting(page, "crash").select_option("before-render-2")
+
+    expect(setting(page, "crash")).to_have_value("before-render")
+
+
 def test_back_does_not_restore_a_choice_that_was_never_run(open_page):
     page = open_page("/dead-letters/poison?step=last&tab=settings")
     setting(page, "queue").select_option("hardened")
