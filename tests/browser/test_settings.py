@@ -69,13 +69,15 @@ def test_play_runs_an_edit_to_a_run_that_has_only_one_step(open_page):
     expect(page.get_by_test_id("caption")).to_contain_text("claims")
 
 
-def test_skipping_a_question_runs_an_edit_as_play_does(open_page):
-    page = open_page("/dead-letters/poison?tab=settings&pace=20")
-    setting(page, "queue").select_option("hardened")
+@pytest.mark.parametrize(("lease", "status"), [("50s", "good"), ("30 s", "bad")], ids=["another run", "the same run"])
+def test_skipping_a_question_plays_an_edit_to_the_end_and_opens_the_explanation(open_page, lease, status):
+    page = open_page("/redelivery/short-lease?tab=settings&pace=20")
+    setting(page, "lease").fill(lease)
 
     page.get_by_role("link", name="skip the question").click()
 
-    expect(page.get_by_test_id("outcome")).to_have_attribute("data-status", "good")
+    expect(page.get_by_test_id("outcome")).to_have_attribute("data-status", status)
+    expect(page.locator(".scene.current .question details[open]")).to_have_count(1)
 
 
 def test_play_plays_nothing_until_a_refused_value_is_corrected(open_page):
