@@ -257,3 +257,14 @@ def test_play_on_compare_explains_a_refused_value(open_page):
     page.get_by_test_id("play").click()
 
     expect(page.get_by_role("main")).to_contain_text("b.lease must be a duration")
+
+
+def test_an_embedded_comparison_that_plays_by_itself_does_not_scroll_its_host(open_page, server, tmp_path):
+    embed = f"{server.url}/redelivery/compare?view=embed&play=1&pace=20"
+    host = tmp_path / "host.html"
+    host.write_text(f'<iframe src="{embed}" style="margin-top: 3000px"></iframe>')
+
+    page = open_page(host.as_uri())
+
+    expect(page.frame_locator("iframe").get_by_test_id("play")).to_have_text("Play again")
+    assert page.evaluate("scrollY") == 0
