@@ -2,7 +2,7 @@
 // htmx's morph keeps what is in a field unless its markup changes. That is enough for a stream, which never changes the
 // form, but after any other update the fields have to be filled in again.
 
-/** Controls that stay within the run on the stage. Every other control chooses a run, and so discards the edits. */
+/** Controls that stay within the run on the stage. After any other control, the form shows the run that arrives. */
 const KEEPS_EDITS = ".playback, #tab-settings";
 
 export const settingsForm = () => document.querySelector("#stage form.settings");
@@ -11,8 +11,8 @@ const fields = () => [...document.querySelectorAll("#stage [data-run-value]")];
 export const hasEdits = () => fields().some((field) => field.value !== field.dataset.runValue);
 
 /**
- * Return the values, by field name, that a field must differ from to survive the update that `source` is starting.
- * If that control discards edits, these are the current values, so only what is typed while the update loads survives.
+ * Return each field's baseline, by name. A value survives an update only if it differs from its baseline.
+ * Unless the control `source` keeps edits, only what is typed while the update loads will differ.
  */
 export function readBaseline(source) {
   const keepsEdits = source?.closest(KEEPS_EDITS);
