@@ -25,6 +25,8 @@ DESKTOP = ViewportSize(width=1280, height=585)  # a 1080p laptop at 150% scaling
 LARGE_DESKTOP = ViewportSize(width=1536, height=730)  # the same laptop at 125%
 MONITOR = ViewportSize(width=1920, height=945)
 LARGE_MONITOR = ViewportSize(width=2560, height=1300)
+PROJECTOR = ViewportSize(width=1280, height=720)  # in full screen
+UPRIGHT_TABLET = ViewportSize(width=768, height=954)
 SIDEWAYS_TABLET = ViewportSize(width=1024, height=698)
 PHONE = ViewportSize(width=390, height=664)  # an iPhone 13
 SMALL_PHONE = ViewportSize(width=360, height=640)

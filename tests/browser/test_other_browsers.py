@@ -100,6 +100,36 @@ def test_back_and_reload_return_to_the_readers_place_in_a_narrow_window(driver, 
     WebDriverWait(driver, TIMEOUT_MS / 1000).until(lambda _: driver.execute_script(is_in_view, find(driver, link)))
 
 
+def test_the_button_and_back_return_from_a_run_to_its_link_in_a_narrow_window(driver, server):
+    from selenium.webdriver.support.wait import WebDriverWait
+
+    def follow(selector):
+        link = find(driver, selector)
+        driver.execute_script("arguments[0].scrollIntoView({ block: 'center' })", link)
+        link.click()
+        find(driver, f"#stage:not([aria-busy]) [data-url*='{link.get_property('pathname')}?']")
+        find(driver, "#back-to-text:not([hidden])")
+        return link
+
+    def wait_for_return_to(link):
+        has_returned = """const box = arguments[0].getBoundingClientRect();
+          return box.top >= 0 && box.bottom <= innerHeight && arguments[0] === document.activeElement;"""
+        WebDriverWait(driver, TIMEOUT_MS / 1000).until(lambda _: driver.execute_script(has_returned, link))
+
+    driver.set_window_size(500, 800)
+    driver.get(f"{server.url}/retries")
+    first = follow(".prose a[href*='step=first-failure']")
+    second = follow(".prose a[href*='long-outage?step=dead-letter']")
+
+    find(driver, "#back-to-text").click()
+    wait_for_return_to(second)
+
+    driver.set_window_size(850, 560)
+    driver.execute_script("history.back()")
+    wait_for_return_to(first)
+    assert "/retries/long-outage?" in driver.current_url
+
+
 @pytest.mark.slow
 def test_learner_fails_and_then_passes_every_round_of_build_it(driver, server):
     from selenium.webdriver.support.wait import WebDriverWait
