@@ -208,8 +208,10 @@ def test_play_runs_what_settings_shows(driver, server):
     driver.set_window_size(1366, 800)
     driver.get(f"{server.url}/dead-letters/poison?step=last&tab=settings&pace=20")
     Select(find(driver, "#setting-queue")).select_by_value("hardened")
+    assert find(driver, "#setting-queue-mark").text == "Not run yet"
     find(driver, Stage.PLAY).click()
     find(driver, "#stage:has(#step-forward[aria-disabled]) [data-testid=outcome][data-status=good]")
+    find(driver, "#setting-queue-mark:empty")
 
     find(driver, "#reset-settings").click()
     find(driver, "#stage:not([aria-busy]) [data-url]:not([data-url*=hardened])")

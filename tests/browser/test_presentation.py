@@ -9,6 +9,7 @@ from playwright.sync_api import expect
 
 TALK = "/teach/plans/30-minutes/present"
 FIRST_RUN = f"{TALK}?screen=3"
+BACKOFF_RUN = f"{TALK}?screen=20"
 CLICKER_MOVES = {
     "Space": 1,
     "PageDown": 1,
@@ -239,3 +240,17 @@ def test_blank_keeps_what_if_open(open_page):
 
     assert not is_blank(page)
     expect(run.get_by_test_id("caption")).to_be_visible()
+
+
+def test_the_class_sees_that_an_edit_has_not_been_run_while_the_clicker_steps(open_page):
+    page = open_page(BACKOFF_RUN)
+    run = take_over_run(page)
+    run.locator("#tab-settings").click()
+    outage = run.get_by_role("textbox", name="Outage")
+    outage.fill("20s")
+
+    press(page, *["PageDown"] * 6)
+
+    expect(run.get_by_test_id("outcome")).to_have_attribute("data-status", "good")
+    expect(run.get_by_text("Not run yet")).to_be_in_viewport(ratio=0.99)
+    expect(outage).to_have_accessible_description(re.compile("^Not run yet"))

@@ -29,6 +29,16 @@ def play(page):
     return stream.value.url
 
 
+def expect_marks(page, names):
+    """Check that exactly these fields say "Not run yet", both on the screen and in their accessible descriptions."""
+    expect(page.get_by_text("Not run yet").filter(visible=True)).to_have_count(len(names))
+    for field in page.locator(".settings .field :is(input, select)").all():
+        if field.get_attribute("name") in names:
+            expect(field).to_have_accessible_description(re.compile("^Not run yet"))
+        else:
+            expect(field).not_to_have_accessible_description(re.compile("Not run yet"))
+
+
 def choose_speed(page, name):
     page.get_by_label("More options").click()
     page.get_by_role("link", name=name, exact=True).click()
@@ -192,6 +202,93 @@ def test_a_menu_drops_an_edit_that_the_new_run_does_not_offer(open_page):
         setting(page, "crash").select_option("before-render-2")
 
     expect(setting(page, "crash")).to_have_value("before-render")
+
+
+def test_a_field_is_marked_for_as_long_as_it_differs_from_the_run(open_page, violations):
+    page = open_page(SLOW_JOB)
+    expect_marks(page, [])
+
+    setting(page, "lease").fill("50s")
+    setting(page, "queue").select_option("hardened")
+    expect_marks(page, ["lease", "queue"])
+    assert violations(page) == []
+
+    setting(page, "lease").fill("30s")
+    expect_marks(page, ["queue"])
+
+
+@pytest.mark.parametrize("control", ["#step-forward", "#step-back", "#seek"])
+def test_stepping_keeps_the_mark_and_the_run_on_the_stage(open_page, control):
+    page = open_page(SLOW_JOB)
+    setting(page, "lease").fill("50s")
+
+    click(page, control)
+
+    expect(page.locator("#step-number")).not_to_have_text("3")
+    expect_marks(page, ["lease"])
+    assert "lease=50s" not in page.url
+
+
+@pytest.mark.parametrize("control", ["#play", ".settings [type=submit]", "#reset-settings", "#control-lease-30s"])
+def test_the_mark_goes_when_its_edit_is_run_or_discarded(open_page, control):
+    page = open_page(SLOW_JOB)
+    setting(page, "lease").fill("50s")
+    expect_marks(page, ["lease"])
+
+    click(page, control)
+
+    expect_marks(page, [])
+
+
+def test_the_mark_survives_the_end_of_a_stream(open_page):
+    page = open_page(f"{SLOW_JOB}&pace=20", intercept=True)
+    held = []
+    page.route("**/stream?*", lambda route: held.append(route))
+    play(page)
+    setting(page, "lease").fill("50s")
+
+    held[0].continue_()
+
+    expect(page.get_by_test_id("play")).to_have_text("Play again")
+    expect_marks(page, ["lease"])
+
+
+def test_a_refused_value_is_marked_after_run_and_when_it_comes_with_the_page(open_page):
+    page = open_page(SLOW_JOB, errors=("400",))
+    setting(page, "lease").fill("soon")
+    with page.expect_request("**/short-lease?*") as refused:
+        click(page, ".settings [type=submit]")
+    expect_marks(page, ["lease"])
+
+    page.goto(refused.value.url)
+    expect_marks(page, ["lease"])
+
+
+def test_compare_marks_only_the_side_that_was_edited(open_page):
+    page = open_page("/redelivery/compare")
+    setting(page, "b.lease").fill("1m")
+
+    click(page, "#step-forward")
+    expect_marks(page, ["b.lease"])
+
+    play(page)
+    expect_marks(page, [])
+
+
+@pytest.mark.parametrize("path", ["/retries?tab=settings", "/retries?view=present&tab=settings", "/retries/compare"])
+def test_marking_moves_nothing(open_page, path):
+    page = open_page(path)
+    page.evaluate("document.fonts.ready")
+    parts = page.locator(".settings, .settings :is(.field, label, input, select, small, .button)")
+    measure = "parts => parts.map((part) => [part.offsetLeft, part.offsetTop, part.offsetWidth, part.scrollHeight])"
+    before = parts.evaluate_all(measure)
+
+    inputs = page.locator(".settings .field input").all()
+    for field in inputs:
+        field.fill("77")
+
+    expect(page.get_by_text("Not run yet")).to_have_count(len(inputs))
+    assert parts.evaluate_all(measure) == before
 
 
 def test_back_does_not_restore_a_choice_that_was_never_run(open_page):

@@ -8,7 +8,8 @@ const KEEPS_EDITS = ".playback, #tab-settings";
 export const settingsForm = () => document.querySelector("#stage form.settings");
 const fields = () => [...document.querySelectorAll("#stage [data-run-value]")];
 
-export const hasEdits = () => fields().some((field) => field.value !== field.dataset.runValue);
+const isEdited = (field) => field.value !== field.dataset.runValue;
+export const hasEdits = () => fields().some(isEdited);
 
 /**
  * Return each field's baseline, by name. A value survives an update only if it differs from its baseline.
@@ -33,7 +34,6 @@ export function rememberEdits(baseline) {
       form.closest(".panel")?.scrollTo(0, 0); // All the tabs share one panel, and so its scroll position.
     }
     for (const field of fields()) fill(field, edits.get(field.name));
-    enablePlayIfEdited();
   };
 }
 
@@ -47,9 +47,16 @@ function fill(field, edit) {
   }
 }
 
-/** Play is disabled in a run that has only one step, but the edited run may have more. */
-function enablePlayIfEdited() {
+/** Mark each edit, so that nobody takes the run on the stage for its result, and let Play run it. */
+function showEdits() {
+  for (const field of fields()) {
+    // Hiding the mark wouldn't do, because hidden text still counts in the field's accessible description.
+    document.getElementById(`${field.id}-mark`).textContent = isEdited(field) ? "Not run yet" : "";
+  }
+  // Play is disabled in a run that has only one step, but the edited run may have more.
   if (hasEdits()) document.getElementById("play").removeAttribute("aria-disabled");
 }
 
-document.addEventListener("input", enablePlayIfEdited);
+document.addEventListener("input", showEdits);
+document.addEventListener("stage:change", showEdits); // Every morph of the form empties the marks.
+showEdits(); // A page can open with a value that the server has refused.
