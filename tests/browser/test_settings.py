@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from browser_helpers import DESKTOP, PHONE, SIDEWAYS_TABLET, delayed_network
+from browser_helpers import DESKTOP, LARGE_DESKTOP, PHONE, SIDEWAYS_TABLET, delayed_network
 from playwright.sync_api import expect
 
 SLOW_JOB = "/redelivery/short-lease?step=3&tab=settings&skip=1"
@@ -289,6 +289,22 @@ def test_marking_moves_nothing(open_page, path):
 
     expect(page.get_by_text("Not run yet")).to_have_count(len(inputs))
     assert parts.evaluate_all(measure) == before
+
+
+@pytest.mark.parametrize(
+    ("path", "name"),
+    [("/fan-out", "queues"), ("/idempotent-consumer", "consumer"), ("/dead-letters?view=present", "replay")],
+)
+def test_a_menu_uses_the_spare_room_to_show_its_longest_option(open_page, path, name):
+    page = open_page(path, viewport=LARGE_DESKTOP if "present" in path else DESKTOP)
+    click(page, "#tab-settings")
+    page.evaluate("document.fonts.ready")
+    menu = setting(page, name)
+    width = menu.bounding_box()["width"]
+
+    menu.evaluate("menu => { menu.style.width = 'max-content'; menu.style.maxWidth = 'none'; }")
+
+    assert width >= menu.bounding_box()["width"]
 
 
 def test_back_does_not_restore_a_choice_that_was_never_run(open_page):
