@@ -4,12 +4,26 @@ import re
 from string import ascii_letters
 
 import pytest
-from browser_helpers import PHONE, delayed_network
+from browser_helpers import PHONE, PROJECTOR, delayed_network
 from playwright.sync_api import expect
 
 TALK = "/teach/plans/30-minutes/present"
 FIRST_RUN = f"{TALK}?screen=3"
 BACKOFF_RUN = f"{TALK}?screen=20"
+# For each character on a line's later rows, how far it is to the right of the line's first character.
+INDENTS_OF_WRAPPED_ROWS = """(lines) => lines.flatMap((line) => {
+  const boxes = [];
+  const texts = document.createTreeWalker(line, NodeFilter.SHOW_TEXT);
+  while (texts.nextNode()) {
+    for (const { index } of texts.currentNode.data.matchAll(/\\S/g)) {
+      const range = new Range();
+      range.setStart(texts.currentNode, index);
+      range.setEnd(texts.currentNode, index + 1);
+      boxes.push(range.getBoundingClientRect());
+    }
+  }
+  return boxes.filter((box) => box.top > boxes[0].top + 1).map((box) => box.left - boxes[0].left);
+})"""
 CLICKER_MOVES = {
     "Space": 1,
     "PageDown": 1,
@@ -254,3 +268,26 @@ def test_the_class_sees_that_an_edit_has_not_been_run_while_the_clicker_steps(op
     expect(run.get_by_test_id("outcome")).to_have_attribute("data-status", "good")
     expect(run.get_by_text("Not run yet")).to_be_in_viewport(ratio=0.99)
     expect(outage).to_have_accessible_description(re.compile("^Not run yet"))
+
+
+def test_scrolled_code_does_not_show_above_its_files_name(open_page):
+    page = open_page(BACKOFF_RUN, viewport=PROJECTOR)
+    press(page, "c")
+    panel = page.locator(".panel-code")
+    expect(panel).not_to_have_js_property("scrollTop", 0)
+
+    name = panel.locator(".file-name").first
+    assert name.bounding_box()["y"] == pytest.approx(panel.bounding_box()["y"], abs=1.5)  # The panel has a border.
+
+
+@pytest.mark.parametrize("in_detour", [False, True], ids=["slide", "What if?"])
+def test_a_wrapped_line_of_code_continues_to_the_right_of_where_it_starts(open_page, in_detour):
+    page = open_page(BACKOFF_RUN, viewport=PROJECTOR)
+    screen = take_over_run(page) if in_detour else page
+    press(page, "c")
+    expect(screen.locator(".panel-code")).to_be_visible()
+
+    indents = screen.locator(".panel-code .line").evaluate_all(INDENTS_OF_WRAPPED_ROWS)
+
+    assert indents
+    assert min(indents) > 0
