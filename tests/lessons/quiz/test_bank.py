@@ -73,6 +73,19 @@ def test_plausible_mistake_fails(name, correct, mistake):
     assert not check(question, question.solution.replace(correct, mistake)).solved
 
 
+@pytest.mark.parametrize(
+    ("correct", "mistake", "jobs"),
+    [("return job", "return None", "jobs 'a' and 'b'"), ("now + lease", "now + 30", "only job 'a'")],
+)
+def test_a_wrong_claim_is_told_which_jobs_the_ids_belong_to(correct, mistake, jobs):
+    question = quiz.questions()["write-claim"]
+
+    message = check(question, question.solution.replace(correct, mistake)).message
+
+    assert message.startswith("The ID of the job claimed")
+    assert jobs in message
+
+
 @pytest.mark.parametrize("status", [status.value for status in HTTPStatus if status >= 500])
 def test_a_failure_policy_must_retry_every_5xx_status(status):
     question = quiz.questions()["write-failure-policy"]
