@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from browser_helpers import DESKTOP, LARGE_DESKTOP, PHONE, SIDEWAYS_TABLET, delayed_network
+from browser_helpers import DESKTOP, PHONE, SIDEWAYS_TABLET, delayed_network
 from playwright.sync_api import expect
 
 SLOW_JOB = "/redelivery/short-lease?step=3&tab=settings&skip=1"
@@ -293,11 +293,14 @@ def test_marking_moves_nothing(open_page, path):
 
 @pytest.mark.parametrize(
     ("path", "name"),
-    [("/fan-out", "queues"), ("/idempotent-consumer", "consumer"), ("/dead-letters?view=present", "replay")],
+    [
+        ("/fan-out?tab=settings", "queues"),
+        ("/idempotent-consumer?tab=settings", "consumer"),
+        ("/dead-letters/compare", "a.replay"),
+    ],
 )
 def test_a_menu_uses_the_spare_room_to_show_its_longest_option(open_page, path, name):
-    page = open_page(path, viewport=LARGE_DESKTOP if "present" in path else DESKTOP)
-    click(page, "#tab-settings")
+    page = open_page(path)
     page.evaluate("document.fonts.ready")
     menu = setting(page, name)
     width = menu.bounding_box()["width"]
