@@ -77,13 +77,21 @@ def test_plausible_mistake_fails(name, correct, mistake):
     ("correct", "mistake", "jobs"),
     [("return job", "return None", "jobs 'a' and 'b'"), ("now + lease", "now + 30", "only job 'a'")],
 )
-def test_a_wrong_claim_is_told_which_jobs_the_ids_belong_to(correct, mistake, jobs):
+def test_the_messages_for_claim_say_which_jobs_the_ids_belong_to(correct, mistake, jobs):
     question = quiz.questions()["write-claim"]
 
     message = check(question, question.solution.replace(correct, mistake)).message
 
     assert message.startswith("The ID of the job claimed")
     assert jobs in message
+
+
+def test_a_claim_that_returns_only_the_id_gets_a_message_instead_of_a_traceback():
+    question = quiz.questions()["write-claim"]
+
+    verdict = check(question, question.solution.replace("return job", 'return job["id"]'))
+
+    assert verdict.message == "The type of the job that claim returns: expected 'dict', got 'str'."
 
 
 @pytest.mark.parametrize("status", [status.value for status in HTTPStatus if status >= 500])
