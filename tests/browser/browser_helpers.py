@@ -165,6 +165,11 @@ def delayed_network(page: Page) -> Iterator[None]:
     page.evaluate("releaseRequests()")
 
 
+def wait_for_stage(page: Page) -> None:
+    """Wait until the stage has loaded, and no press is waiting for its turn."""
+    expect(page.locator("#stage[aria-busy], a.pressed")).to_have_count(0)
+
+
 def wait_for_scrolling(page: Page) -> None:
     """Wait until the page has stopped scrolling, and the stage has followed it."""
     page.evaluate(

@@ -3,7 +3,17 @@
 import re
 
 import pytest
-from browser_helpers import DESKTOP, PHONE, SIDEWAYS_PHONE, SIDEWAYS_TABLET, UPRIGHT_TABLET, ZOOMED_200, delayed_network
+from browser_helpers import (
+    DESKTOP,
+    PHONE,
+    SIDEWAYS_PHONE,
+    SIDEWAYS_TABLET,
+    UPRIGHT_TABLET,
+    ZOOMED_200,
+    delayed_network,
+    wait_for_scrolling,
+    wait_for_stage,
+)
 from playwright.sync_api import expect
 
 from lessons.catalog import contents
@@ -41,10 +51,6 @@ def open_chapter(open_page):
     return open_chapter
 
 
-def wait_for_stage(page):
-    expect(page.locator("#stage[aria-busy], a.pressed")).to_have_count(0)
-
-
 def find_link(page, name):
     return page.get_by_role("link", name=name, exact=True)
 
@@ -59,6 +65,7 @@ def follow(page, name):
     link = find_link(page, name)
     tap(page, link)
     expect(back_button(page)).to_be_visible()
+    link.blur()  # Otherwise, the link would have the focus after Back even if nothing returned it.
     return link
 
 
@@ -75,7 +82,7 @@ def expect_back_to_leave_the_chapter(page):
 
 @WAYS_BACK
 @pytest.mark.parametrize("name", [FIRST_LINK, LINK_IN_ANOTHER_SCENARIO, LINK_OUTSIDE_ANY_SCENE])
-def test_the_reader_returns_to_the_same_place_and_the_way_out_is_no_longer(open_chapter, name, go_back):
+def test_going_back_restores_the_place_and_leaves_no_extra_history_entry(open_chapter, name, go_back):
     page = open_chapter("/retries")
     link = find_link(page, name)
     link.evaluate("link => link.scrollIntoView({ block: 'center' })")
@@ -110,7 +117,7 @@ def test_every_link_in_a_chapters_text_has_a_way_back(open_chapter, chapter):
 
 
 @pytest.mark.parametrize(("path", "name"), [("/recap", "her parcel"), ("/retries", "The next request succeeds")])
-def test_the_button_leaves_play_on_a_phones_screen_in_the_tallest_runs(open_chapter, violations, path, name):
+def test_play_stays_on_the_screen_with_the_button_above_the_tallest_runs(open_chapter, violations, path, name):
     page = open_chapter(path)
     follow(page, name)
 
@@ -135,7 +142,7 @@ def test_continue_keeps_a_setting_that_was_run_before_going_back(open_chapter, n
     tap(page, page.locator("#tab-settings"))
     page.get_by_role("textbox", name="Max attempts").fill("7")
     tap(page, page.get_by_role("button", name="Run", exact=True))
-    expect(back_button(page)).to_be_visible()
+    expect(back_button(page)).to_be_in_viewport(ratio=0.95)
 
     with page.expect_response(lambda response: "max_attempts%3D7" in (response.request.post_data or "")):
         page.go_back()
@@ -231,15 +238,36 @@ def test_two_quick_presses_of_the_button_go_back_once(open_chapter):
     expect_return_to(page, first)
 
 
+def test_a_second_tap_near_the_button_does_not_follow_the_link_that_has_taken_its_place(open_chapter):
+    page = open_chapter("/retries", has_touch=True)
+    page.evaluate("() => { window.nowMs = 0; performance.now = () => nowMs; }")
+    link = follow(page, FIRST_LINK)
+    press_button(page)
+    expect_return_to(page, link)
+    home = page.locator("header.site .brand")
+
+    page.evaluate("nowMs += 600")
+    home.tap()
+    follow(page, FIRST_LINK)
+
+    page.go_back()
+    page.evaluate("nowMs += 600")
+    home.tap()
+    expect(page).to_have_url("/")
+
+
 @WAYS_BACK
 def test_the_reader_can_return_while_the_run_plays(open_chapter, go_back):
-    page = open_chapter("/sync-checkout?outage=none&pace=300")
-    link = follow(page, "Press Play")
-    expect(page.locator("#step-number")).not_to_have_text("1")
+    page = open_chapter("/sync-checkout?outage=none&pace=20", intercept=True)
+    held = []
+    page.route("**/stream?*", lambda route: held.append(route))
+    with page.expect_request("**/stream?*"):
+        link = follow(page, "Press Play")
 
     go_back(page)
-
     expect_return_to(page, link)
+    held[0].continue_()
+
     expect(page.get_by_test_id("play")).to_have_text("Play again")
     expect(link).to_be_in_viewport()
 
@@ -255,7 +283,37 @@ def test_a_run_that_arrives_after_back_leaves_the_reader_at_the_link(open_chapte
         page.go_back()
 
     expect(page).to_have_url(re.compile("outage=20s"))
+    wait_for_scrolling(page)
     expect_return_to(page, link)
+
+
+def test_a_by_hand_action_that_arrives_after_back_adds_no_history_entry(open_chapter):
+    page = open_chapter("/job-queue")
+    link = follow(page, "Try those buttons")
+
+    with delayed_network(page):
+        find_link(page.get_by_test_id("stage"), "Checkout: Enqueue").click()
+        press_button(page)
+        expect_return_to(page, link)
+
+    expect(page).to_have_url(re.compile("ops=enqueue"))
+    expect_back_to_leave_the_chapter(page)
+
+
+def test_a_step_that_arrives_after_back_leaves_a_reader_who_has_scrolled_on_alone(open_chapter):
+    page = open_chapter("/retries")
+    link = follow(page, FIRST_LINK)
+
+    with delayed_network(page):
+        page.get_by_test_id("forward").click()
+        press_button(page)
+        expect_return_to(page, link)
+        page.mouse.wheel(0, 1500)
+        expect(link).not_to_be_in_viewport()
+
+    wait_for_stage(page)
+    wait_for_scrolling(page)
+    expect(link).not_to_be_in_viewport()
 
 
 @pytest.mark.parametrize(
@@ -278,10 +336,13 @@ def test_back_works_after_turning_the_screen_even_after_playing_and_going_forwar
     expect_return_to(page, link)
 
 
-def test_back_works_after_a_reload(open_chapter):
+@pytest.mark.parametrize("name", [LINK_IN_ANOTHER_SCENARIO, "the receipt waits until 7 s"], ids=["text", "explanation"])
+def test_a_reload_keeps_the_run_on_the_screen_and_back_still_works(open_chapter, name):
     page = open_chapter("/retries")
-    link = follow(page, LINK_IN_ANOTHER_SCENARIO)
+    tap(page, page.get_by_text("Skip to the explanation").first)
+    link = follow(page, name)
     page.reload()
+    expect(page.get_by_test_id("caption")).to_be_in_viewport(ratio=0.99)
 
     page.go_back()
 

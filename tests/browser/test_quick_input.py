@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from browser_helpers import DESKTOP, PHONE, delayed_network
+from browser_helpers import DESKTOP, PHONE, delayed_network, wait_for_stage
 from playwright.sync_api import expect
 from silent_streams import silent_streams, start_stream
 
@@ -23,10 +23,6 @@ def open_scene(open_page, path, id, viewport, **options):
 
 def link(scope, name):
     return scope.get_by_role("link", name=name, exact=True)
-
-
-def wait_for_stage(page):
-    expect(page.locator("#stage[aria-busy], a.pressed")).to_have_count(0)
 
 
 @WINDOWS

@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from browser_helpers import DESKTOP, PHONE, SIDEWAYS_TABLET, delayed_network
+from browser_helpers import DESKTOP, PHONE, SIDEWAYS_TABLET, delayed_network, wait_for_stage
 from playwright.sync_api import expect
 
 SLOW_JOB = "/redelivery/short-lease?step=3&tab=settings&skip=1"
@@ -11,10 +11,6 @@ SLOW_JOB = "/redelivery/short-lease?step=3&tab=settings&skip=1"
 
 def setting(page, name):
     return page.locator(f"form.settings [name='{name}']")
-
-
-def wait_for_stage(page):
-    expect(page.locator("#stage[aria-busy]")).to_have_count(0)
 
 
 def click(page, selector):

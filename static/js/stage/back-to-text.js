@@ -2,18 +2,25 @@
 // history entry, and both Back and a button above the run return to the link.
 
 import { noteTouch } from "./hold-still.js";
-import { addEntryAfterLink, linkOfEntry, visibleTop, whenLoaded } from "./navigation.js";
+import { addEntryAfterLink, linkIndexOfEntry, visibleTop, whenLoaded } from "./navigation.js";
 
+/** The links in the text that lead to a run. Crash points, puzzles and "skip to the answer" are controls instead. */
 const TEXT_LINKS = ".prose a[data-stage]:not(.crash-listing a, .puzzle a, .waiting a)";
+const SECOND_TAP_MS = 800;
+const SECOND_TAP_PX = 48;
 
 const button = document.getElementById("back-to-text");
 
 /** The link that the button returns to, if any. */
 export let lastLink = null;
+/** Where and when the button was last pressed. */
+let lastPress = null;
+/** Whether the reader has done nothing since they went back. */
+let hasJustGoneBack = false;
 
 export const isTextLink = (element) => element.matches(TEXT_LINKS);
 
-/** An entry refers to a link by its index here, which survives a reload, and an answer that replaces the link. */
+/** A history entry stores a link's index in this list, because a reload or an answer replaces the link itself. */
 const textLinks = () => [...document.querySelectorAll(TEXT_LINKS)];
 
 /** Offer a way back to a link. Call this just before scrolling to its run, so that the browser saves the link's place. */
@@ -21,12 +28,8 @@ export function offerWayBack(link) {
   if (link === lastLink) return; // A second click needs no second entry.
   addEntryAfterLink(textLinks().indexOf(link));
   lastLink = link;
+  lastPress = null;
   button.hidden = false;
-}
-
-/** In a very short window, scrolling to the diagram pushes the button off the top. Bring it back. */
-export function revealBackButton() {
-  button.scrollIntoView({ block: "nearest" });
 }
 
 export function hideBackButton() {
@@ -36,8 +39,9 @@ export function hideBackButton() {
 
 /** Focus the link that the current history entry belongs to, if any, and make sure that it's on the screen. */
 function returnToLink() {
-  const link = textLinks()[linkOfEntry()];
+  const link = textLinks()[linkIndexOfEntry()];
   if (!link) return;
+  link.closest("details")?.setAttribute("open", ""); // A reload closes a question's explanation.
   link.focus({ preventScroll: true });
   const scene = link.closest(".scene");
   if (scene) noteTouch(scene, link);
@@ -46,14 +50,41 @@ function returnToLink() {
   if (top < visibleTop() || bottom > innerHeight) link.scrollIntoView({ block: "center" });
 }
 
-button.addEventListener("click", () => {
+/**
+ * Ignore a second tap that was meant for the button, because the header's link to the start page may be there by then.
+ * presses.js ignores only what the browser counts as a double-click, and a finger is often slower and less exact.
+ */
+function ignoreSecondTap(event) {
+  const isFromPointer = event.detail > 0;
+  if (!lastPress || !isFromPointer || performance.now() - lastPress.atMs > SECOND_TAP_MS) return;
+  if (Math.hypot(event.clientX - lastPress.x, event.clientY - lastPress.y) > SECOND_TAP_PX) return;
+  event.preventDefault();
+  event.stopPropagation();
+}
+
+function noteInput() {
+  hasJustGoneBack = false;
+}
+
+button.addEventListener("click", ({ clientX, clientY }) => {
   if (!lastLink) return;
   lastLink = null; // Going back takes a moment, and a second press could leave the chapter.
+  lastPress = { x: clientX, y: clientY, atMs: performance.now() };
   history.back();
 });
 
+addEventListener("click", ignoreSecondTap, { capture: true });
+
 addEventListener("popstate", () => {
   hideBackButton();
-  // Go last, because a run that is still loading scrolls to itself when it arrives.
-  whenLoaded(() => requestAnimationFrame(returnToLink));
+  hasJustGoneBack = true;
+  requestAnimationFrame(returnToLink);
+  // If a run is still loading, the page may scroll to it when it arrives. So return again after that.
+  whenLoaded(() => {
+    if (hasJustGoneBack) requestAnimationFrame(returnToLink);
+  });
 });
+
+for (const type of ["keydown", "pointerdown", "wheel"]) {
+  addEventListener(type, noteInput, { capture: true, passive: true });
+}
