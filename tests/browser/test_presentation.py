@@ -270,7 +270,7 @@ def test_the_class_sees_that_an_edit_has_not_been_run_while_the_clicker_steps(op
     expect(outage).to_have_accessible_description(re.compile("^Not run yet"))
 
 
-def test_scrolled_code_does_not_show_above_its_files_name(open_page):
+def test_scrolled_code_does_not_show_above_the_file_name(open_page):
     page = open_page(BACKOFF_RUN, viewport=PROJECTOR)
     press(page, "c")
     panel = page.locator(".panel-code")
