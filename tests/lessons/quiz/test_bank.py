@@ -91,7 +91,7 @@ def test_a_claim_that_returns_only_the_id_gets_a_message_instead_of_a_traceback(
 
     verdict = check(question, question.solution.replace("return job", 'return job["id"]'))
 
-    assert verdict.message == "The type of the job that claim returns: expected 'dict', got 'str'."
+    assert verdict.message == "The type of claim's return value: expected 'dict', got 'str'."
 
 
 @pytest.mark.parametrize("status", [status.value for status in HTTPStatus if status >= 500])
