@@ -248,6 +248,7 @@ def test_a_second_tap_near_the_button_does_not_follow_the_link_that_has_taken_it
 
     page.evaluate("nowMs += 600")
     home.tap()
+    expect(link).to_be_focused()
     follow(page, FIRST_LINK)
 
     page.go_back()
@@ -272,48 +273,52 @@ def test_the_reader_can_return_while_the_run_plays(open_chapter, go_back):
     expect(link).to_be_in_viewport()
 
 
-def test_a_run_that_arrives_after_back_leaves_the_reader_at_the_link(open_chapter):
-    page = open_chapter("/retries")
+@pytest.mark.parametrize("scrolls_on", [False, True], ids=["at the link", "after scrolling on"])
+@pytest.mark.parametrize(
+    ("controls", "result"),
+    [
+        pytest.param([".settings [type=submit]"], "outage=20s", id="Run"),
+        pytest.param(["#tab-code"], "tab=code", id="tab"),
+        pytest.param(["#other-runs", "#stage [href*=retry-after]"], "/retry-after", id="Other runs"),
+        pytest.param([".prose p [href*='long-outage?']"], "/long-outage", id="link"),
+    ],
+)
+def test_a_run_that_arrives_after_back_moves_nothing_and_adds_no_entry(open_chapter, controls, result, scrolls_on):
+    page = open_chapter("/retries", UPRIGHT_TABLET)
     link = follow(page, FIRST_LINK)
     tap(page, page.locator("#tab-settings"))
     page.get_by_role("textbox", name="Outage").fill("20s")
 
     with delayed_network(page):
-        page.get_by_role("button", name="Run", exact=True).click()
+        for control in controls:
+            page.locator(control).click()
         page.go_back()
+        expect_return_to(page, link)
+        if scrolls_on:
+            page.mouse.move(100, 100)
+            page.mouse.wheel(0, 100)
+            page.wait_for_function("() => scrollY >= 100")
+        place = link.bounding_box()
 
-    expect(page).to_have_url(re.compile("outage=20s"))
+    expect(page).to_have_url(re.compile(result))
     wait_for_scrolling(page)
-    expect_return_to(page, link)
+    assert link.bounding_box() == pytest.approx(place, abs=2)
+    expect_back_to_leave_the_chapter(page)
 
 
-def test_a_by_hand_action_that_arrives_after_back_adds_no_history_entry(open_chapter):
+def test_by_hand_actions_that_are_pending_at_back_add_no_history_entry(open_chapter):
     page = open_chapter("/job-queue")
     link = follow(page, "Try those buttons")
 
     with delayed_network(page):
-        find_link(page.get_by_test_id("stage"), "Checkout: Enqueue").click()
+        for _ in range(2):
+            find_link(page.get_by_test_id("stage"), "Checkout: Enqueue").click()
         press_button(page)
         expect_return_to(page, link)
 
     expect(page).to_have_url(re.compile("ops=enqueue"))
-    expect_back_to_leave_the_chapter(page)
-
-
-def test_a_step_that_arrives_after_back_leaves_a_reader_who_has_scrolled_on_alone(open_chapter):
-    page = open_chapter("/retries")
-    link = follow(page, FIRST_LINK)
-
-    with delayed_network(page):
-        page.get_by_test_id("forward").click()
-        press_button(page)
-        expect_return_to(page, link)
-        page.mouse.wheel(0, 1500)
-        expect(link).not_to_be_in_viewport()
-
     wait_for_stage(page)
-    wait_for_scrolling(page)
-    expect(link).not_to_be_in_viewport()
+    expect_back_to_leave_the_chapter(page)
 
 
 @pytest.mark.parametrize(

@@ -2,7 +2,7 @@
 // history entry, and both Back and a button above the run return to the link.
 
 import { noteTouch } from "./hold-still.js";
-import { addEntryAfterLink, linkIndexOfEntry, visibleTop, whenLoaded } from "./navigation.js";
+import { addEntryAfterLink, linkIndexOfEntry, visibleTop } from "./navigation.js";
 
 /** The links in the text that lead to a run. Crash points, puzzles and "skip to the answer" are controls instead. */
 const TEXT_LINKS = ".prose a[data-stage]:not(.crash-listing a, .puzzle a, .waiting a)";
@@ -15,8 +15,6 @@ const button = document.getElementById("back-to-text");
 export let lastLink = null;
 /** Where and when the button was last pressed. */
 let lastPress = null;
-/** Whether the reader has done nothing since they went back. */
-let hasJustGoneBack = false;
 
 export const isTextLink = (element) => element.matches(TEXT_LINKS);
 
@@ -62,10 +60,6 @@ function ignoreSecondTap(event) {
   event.stopPropagation();
 }
 
-function noteInput() {
-  hasJustGoneBack = false;
-}
-
 button.addEventListener("click", ({ clientX, clientY }) => {
   if (!lastLink) return;
   lastLink = null; // Going back takes a moment, and a second press could leave the chapter.
@@ -73,18 +67,10 @@ button.addEventListener("click", ({ clientX, clientY }) => {
   history.back();
 });
 
-addEventListener("click", ignoreSecondTap, { capture: true });
+// The second tap's mousedown would move the focus.
+for (const type of ["mousedown", "click"]) addEventListener(type, ignoreSecondTap, { capture: true });
 
 addEventListener("popstate", () => {
   hideBackButton();
-  hasJustGoneBack = true;
-  requestAnimationFrame(returnToLink);
-  // If a run is still loading, the page may scroll to it when it arrives. So return again after that.
-  whenLoaded(() => {
-    if (hasJustGoneBack) requestAnimationFrame(returnToLink);
-  });
+  requestAnimationFrame(returnToLink); // The browser restores the scroll position after this event.
 });
-
-for (const type of ["keydown", "pointerdown", "wheel"]) {
-  addEventListener(type, noteInput, { capture: true, passive: true });
-}

@@ -10,7 +10,7 @@ const CONTROLS = ":is(.scene, #stage) :is(a, button, summary)";
 /** The learner's latest input, if it was on a control: the control, where it was, and how to press it again. */
 let latest = null;
 
-/** Return the control that the learner used last, unless they have since scrolled, typed or clicked elsewhere. */
+/** Return the learner's last control, unless they have since scrolled, typed, gone back or clicked elsewhere. */
 export const lastControl = () => latest?.control;
 
 /** Return what identifies a link across updates. That's its label, unless it has a `data-name`. */
@@ -75,6 +75,6 @@ addEventListener("mousedown", (event) => {
 });
 
 // A browser fires pointercancel when a touch turns into a scroll.
-for (const type of ["keydown", "wheel", "pointercancel"]) {
+for (const type of ["keydown", "wheel", "pointercancel", "popstate"]) {
   addEventListener(type, forgetControl, { capture: true, passive: true });
 }
