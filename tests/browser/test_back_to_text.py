@@ -306,6 +306,21 @@ def test_a_run_that_arrives_after_back_moves_nothing_and_adds_no_entry(open_chap
     expect_back_to_leave_the_chapter(page)
 
 
+def test_a_run_that_arrives_after_back_and_forward_is_shown(open_chapter):
+    page = open_chapter("/retries", UPRIGHT_TABLET)
+    link = follow(page, FIRST_LINK)
+    page.get_by_text("Other runs").click()
+
+    with delayed_network(page):
+        page.locator("#stage [href*=retry-after]").click()
+        page.go_back()
+        expect_return_to(page, link)
+        page.go_forward()
+
+    expect(page).to_have_url(re.compile("/retry-after"))
+    expect(page.get_by_test_id("caption")).to_be_in_viewport()
+
+
 def test_by_hand_actions_that_are_pending_at_back_add_no_history_entry(open_chapter):
     page = open_chapter("/job-queue")
     link = follow(page, "Try those buttons")
