@@ -2,7 +2,7 @@
 // history entry, and both Back and a button above the run return to the link.
 
 import { noteTouch } from "./hold-still.js";
-import { addEntryAfterLink, linkIndexOfEntry, visibleTop } from "./navigation.js";
+import { addEntryAfterLink, linkIndexOfEntry, restoreStageUrl, visibleTop } from "./navigation.js";
 
 /** The links in the text that lead to a run. Crash points, puzzles and "skip to the answer" are controls instead. */
 const TEXT_LINKS = ".prose a[data-stage]:not(.crash-listing a, .puzzle a, .waiting a)";
@@ -72,5 +72,7 @@ for (const type of ["mousedown", "click"]) addEventListener(type, ignoreSecondTa
 
 addEventListener("popstate", () => {
   hideBackButton();
+  // The URL is saved as the learner's place. navigation.js has already started to load any entry for another run.
+  restoreStageUrl();
   requestAnimationFrame(returnToLink); // The browser restores the scroll position after this event.
 });
