@@ -243,3 +243,21 @@ def test_presenter_jumps_between_slides_and_the_clicker_works_afterward(driver, 
     find(driver, "[data-blank]")
     press(Keys.PAGE_DOWN, Keys.PAGE_UP)
     find(driver, "#class-screen[data-slide='5']")
+
+
+def test_narrow_window_keeps_a_by_hand_run_in_its_scene(driver, server):
+    from selenium.webdriver import ActionChains, Keys
+
+    def press(selector):
+        driver.execute_script("arguments[0].focus()", find(driver, selector))
+        ActionChains(driver).send_keys(Keys.RETURN).perform()
+
+    scene = ".scene[data-scene=drive-the-queue]"
+    driver.set_window_size(500, 800)
+    driver.get(f"{server.url}/job-queue?pace=20")
+    press(f"{scene} .still .tall [aria-label='Checkout: Enqueue']")
+    assert find(driver, f"{scene} #on-stage") == driver.switch_to.active_element
+
+    press(".scene[data-scene=the-worker-loop] .still > .start")
+    press(f"{scene}:not(.current) .still .tall [aria-label='Worker A: Claim']")
+    find(driver, "#stage [aria-label='Worker A: Send email']")

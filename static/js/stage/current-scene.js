@@ -23,7 +23,6 @@ export function select(scene) {
   scene.classList.add("current");
   scene.append(slot);
   if (slot.contains(focused)) focused.focus({ preventScroll: true });
-  else if (scene.querySelector(".still").contains(focused)) slot.focus({ preventScroll: true });
 }
 
 /**
