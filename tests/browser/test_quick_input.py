@@ -195,3 +195,22 @@ def test_a_run_that_is_paused_or_replaced_closes_its_stream(open_page):
         with delayed_network(page):
             link(stage, "Pause").click()
             streams.expect_open(0)
+
+
+@pytest.mark.parametrize("path", ["/job-queue/by-hand", "/idempotent-consumer/fix-it", "/quiz"])
+def test_links_and_buttons_turn_off_double_tap_zoom_but_not_pinch_zoom(open_page, path):
+    page = open_page(path, viewport=PHONE, has_touch=True)
+
+    touch_actions = page.locator("a:visible, button:visible").evaluate_all(
+        """(controls) => controls.map((control) => {
+          // A link in an SVG ignores its own touch-action, and a tap passes through a disabled button.
+          const needsAncestor = control.matches("svg a") || getComputedStyle(control).pointerEvents === "none";
+          let element = needsAncestor ? control.parentElement : control;
+          while (element.parentElement && getComputedStyle(element).touchAction === "auto") {
+            element = element.parentElement;
+          }
+          return getComputedStyle(element).touchAction;
+        })"""
+    )
+
+    assert set(touch_actions) == {"manipulation"}
