@@ -63,3 +63,24 @@ def test_only_a_failure_of_the_current_code_has_the_color_of_failure(open_page, 
     page.get_by_role("button", name="Stop").click()
     expect(status).to_have_text("Stopped.")
     expect(status).to_have_css("color", gray)
+
+
+def test_continue_leads_to_the_quiz_after_a_related_run_and_another_answer(open_page):
+    page = open_page("/quiz")
+
+    def answer_question():
+        page.get_by_role("radio").first.check()
+        page.get_by_role("button", name="Check answer").click()
+        expect(page.locator("#feedback")).to_be_visible()
+
+    page.get_by_role("button", name="Start the quiz").click()
+    answer_question()
+    with page.expect_response("**/progress/place/*"):
+        page.get_by_text("See a related run").get_by_role("link").click()
+    page.go_back()
+    page.get_by_test_id("continue").click()
+    answer_question()
+
+    page.goto("/")
+    page.get_by_role("link", name="Continue:").click()
+    expect(page).to_have_url("/quiz")
