@@ -72,7 +72,9 @@ for (const type of ["mousedown", "click"]) addEventListener(type, ignoreSecondTa
 
 addEventListener("popstate", () => {
   hideBackButton();
-  // The URL is saved as the learner's place. navigation.js has already started to load any entry for another run.
+  // Going back to a link leaves the stage as it is, but brings back an older URL, which would be saved as the learner's
+  // place. An entry for another run keeps its URL, because navigation.js's listener runs first and makes that the
+  // stage's URL. This call can't move to that listener, which also runs on Build it, where Back changes the round.
   restoreStageUrl();
   requestAnimationFrame(returnToLink); // The browser restores the scroll position after this event.
 });
