@@ -1,8 +1,9 @@
-"""On a narrow screen, a scene that the stage has left shows a still frame, which keeps the reader's attempt."""
+"""On a narrow screen, a scene with goals, crash points or the crash table keeps an attempt in its still frame."""
 
 import pytest
 from browser_helpers import PHONE, UPRIGHT_TABLET, delayed_network, wait_for_stage
 from playwright.sync_api import expect
+from silent_streams import STREAM_URL
 
 from lessons.catalog import contents
 
@@ -37,7 +38,7 @@ def find_link(scope, name):
 
 def tap(control):
     """Tap a control, and wait until its run has played."""
-    # Playwright scrolls each control to the same spot, where two quick touches would count as a double tap.
+    # Use the mouse, because Playwright scrolls each control to the same spot, where two touches make a double tap.
     control.click()
     wait_for_stage(control.page)
     expect(control.page.locator("[id^=stream-]")).to_have_count(0)
@@ -46,13 +47,19 @@ def tap(control):
 def make_move(scene):
     """Change a scene's run with the first control that can, whatever kind of scene it is."""
     controls = scene.locator(".gap, .edit[title='Move down'], .matrix a, a.action, .controls a")
+    before = (read_picture(scene), read_text(scene))
     tap(controls.and_(scene.locator(":visible:not([aria-current], [aria-disabled])")).first)
+    assert (read_picture(scene), read_text(scene)) != before
 
 
 def leave(scene):
     """Play the chapter's first scene, which takes the stage away from this one."""
     tap(find_link(scene.page.get_by_test_id("scene").first, "Play this run"))
     expect(scene.get_by_test_id("still-frame")).to_be_visible()
+
+
+def read_text(scene):
+    return scene.locator(".prose").inner_text()
 
 
 def read_picture(scene):
@@ -72,15 +79,16 @@ def test_still_frame_shows_the_attempt_and_plays_it_again(open_scene, path, id):
     make_move(scene)
     tap(scene.get_by_test_id("play"))
     picture = read_picture(scene)
-    text = scene.locator(".prose").inner_text()
+    text = read_text(scene)
     url = scene.page.url
 
     leave(scene)
     assert read_picture(scene) == picture
 
-    tap(find_link(scene, "Play this run"))
+    with scene.page.expect_request(STREAM_URL):
+        tap(find_link(scene, "Play this run"))
     assert scene.page.url == url
-    assert scene.locator(".prose").inner_text() == text
+    assert read_text(scene) == text
 
 
 @for_each(scene for scene in ATTEMPT_SCENES if scene.scenario.interactive)
