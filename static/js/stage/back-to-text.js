@@ -72,9 +72,10 @@ for (const type of ["mousedown", "click"]) addEventListener(type, ignoreSecondTa
 
 addEventListener("popstate", () => {
   hideBackButton();
-  // Going back to a link leaves the stage as it is, but brings back an older URL, which would be saved as the learner's
-  // place. An entry for another run keeps its URL, because navigation.js's listener runs first and makes that the
-  // stage's URL. This call can't move to that listener, which also runs on Build it, where Back changes the round.
+  // Going back to a link restores an older URL but leaves the stage as it is. Correct the URL, because it's saved as
+  // the learner's place. If the entry is for another run, this changes nothing, because navigation.js's listener has
+  // already made the entry's URL the stage's.
+  // This call can't move to that listener, which also runs on Build it, where Back changes the round in the URL.
   restoreStageUrl();
   requestAnimationFrame(returnToLink); // The browser restores the scroll position after this event.
 });
