@@ -159,11 +159,14 @@ def test_scene_with_a_question_returns_to_its_opening_picture(open_scene):
     assert read_picture(scene) == opening
 
 
-@for_each(scene for scene in ATTEMPT_SCENES if scene.scenario.interactive)
-def test_enter_on_a_still_frames_button_moves_the_focus_to_the_stage(open_scene, path, id):
-    scene = open_scene(path, id)
+@pytest.mark.parametrize("name", ["Checkout: Enqueue", "Worker B: Crash", "Reset"])
+def test_enter_on_a_still_frames_button_focuses_the_stage_even_if_the_move_removes_that_button(open_scene, name):
+    scene = open_scene("/job-queue", "drive-the-queue")
+    tap(find_link(scene, "Checkout: Enqueue"))
+    tap(find_link(scene, "Worker B: Claim"))
+    leave(scene)
 
-    scene.locator("a.action:visible").first.press("Enter")
+    find_link(scene, name).press("Enter")
 
     expect(scene.locator("#on-stage")).to_be_focused()
 
