@@ -261,3 +261,21 @@ def test_narrow_window_keeps_a_by_hand_run_in_its_scene(driver, server):
     press(".scene[data-scene=the-worker-loop] .still > .start")
     press(f"{scene}:not(.current) .still .tall [aria-label='Worker A: Claim']")
     find(driver, "#stage [aria-label='Worker A: Send email']")
+
+
+def test_the_diagram_stays_hidden_until_the_next_scene(driver, server):
+    from selenium.webdriver import ActionChains, Keys
+
+    diagram_height = "return document.querySelector('#now .diagram').offsetHeight"
+    driver.set_window_size(1366, 800)
+    driver.get(f"{server.url}/retries?step=1&pace=20")
+    find(driver, ".hide-diagram").click()
+    ActionChains(driver).send_keys(Keys.RIGHT).perform()
+    find(driver, Stage.at_step(2))
+    find(driver, Stage.PLAY).click()
+    find(driver, "#step-forward[aria-disabled]")
+    assert driver.execute_script(diagram_height) == 0
+
+    find(driver, ".scene.current .continue a").click()
+    find(driver, ".scene + .scene #stage")
+    assert driver.execute_script(diagram_height) > 0

@@ -1,0 +1,177 @@
+"""Giving the diagram's room to the open tab."""
+
+import pytest
+from browser_helpers import (
+    DESKTOP,
+    LARGE_DESKTOP,
+    MONITOR,
+    PHONE,
+    SIDEWAYS_TABLET,
+    UPRIGHT_TABLET,
+    wait_for_stage,
+)
+from playwright.sync_api import expect
+
+ROWS_IN_VIEW = """(rows) => {
+  const { top } = document.getElementById("panel").getBoundingClientRect();
+  const boxes = rows.map((row) => row.getBoundingClientRect());
+  return boxes.filter((box) => box.top >= top && box.bottom <= innerHeight).length;
+}"""
+
+
+def checkbox(page):
+    return page.get_by_role("checkbox", name="Hide diagram")
+
+
+def diagram(page):
+    return page.locator("#stage").get_by_test_id("diagram")
+
+
+def log_rows(page):
+    return page.get_by_test_id("log").locator("li")
+
+
+@pytest.mark.parametrize("js", [True, False], ids=["JavaScript", "no JavaScript"])
+def test_the_log_gets_the_diagrams_room_and_gives_it_back(open_page, js):
+    page = open_page("/retries?step=last", js=js)
+    page.evaluate("document.fonts.ready")
+    panel = page.get_by_test_id("panel")
+    usual_box = panel.bounding_box()
+
+    checkbox(page).check()
+
+    expect(diagram(page)).to_be_hidden()
+    assert log_rows(page).evaluate_all(ROWS_IN_VIEW) >= 12
+
+    checkbox(page).uncheck()
+
+    expect(diagram(page)).to_be_visible()
+    expect(log_rows(page).last).to_be_in_viewport(ratio=0.99)
+    assert panel.bounding_box() == usual_box
+
+
+def test_the_diagram_stays_hidden_through_steps_playback_settings_and_other_tabs(open_page, violations):
+    page = open_page("/retries?step=1&pace=20")
+    checkbox(page).check()
+
+    page.get_by_test_id("forward").click()
+    expect(log_rows(page)).to_have_count(2)
+    expect(diagram(page)).to_be_hidden()
+
+    page.get_by_test_id("play").click()
+    expect(page.get_by_test_id("play")).to_have_text("Play again")
+    expect(log_rows(page).last).to_be_in_viewport(ratio=0.99)
+    expect(diagram(page)).to_be_hidden()
+
+    page.get_by_test_id("controls").get_by_role("link", name="12 s").click()
+    wait_for_stage(page)
+    expect(diagram(page)).to_be_hidden()
+
+    page.locator("#tab-timeline").click()
+    expect(page.get_by_test_id("timeline")).to_be_visible()
+    expect(diagram(page)).to_be_hidden()
+    expect(checkbox(page)).to_be_checked()
+    assert violations(page) == []
+
+
+def test_the_log_goes_on_streaming_when_the_diagram_is_hidden_during_playback(open_page):
+    page = open_page("/retries?step=1")
+    page.get_by_test_id("play").click()
+    expect(page.get_by_test_id("play")).to_have_text("Pause")
+
+    checkbox(page).check()
+
+    next_row = log_rows(page).nth(log_rows(page).count())
+    expect(next_row).to_be_in_viewport()
+    expect(page.get_by_test_id("play")).to_have_text("Pause")
+    expect(diagram(page)).to_be_hidden()
+
+
+def test_the_next_scene_shows_its_diagram(open_page):
+    page = open_page("/retries")
+    checkbox(page).check()
+
+    page.locator(".scene.current").get_by_role("link", name="Continue").click()
+
+    expect(page.get_by_test_id("scene").nth(1).locator("#stage")).to_be_visible()
+    expect(diagram(page)).to_be_visible()
+    expect(checkbox(page)).not_to_be_checked()
+
+
+def test_the_arrow_keys_step_while_the_checkbox_has_the_focus(open_page):
+    page = open_page("/retries?step=5")
+    checkbox(page).press("Space")
+
+    for key, step in [("ArrowRight", 6), ("ArrowRight", 7), ("ArrowLeft", 6)]:
+        page.keyboard.press(key)
+        expect(page.get_by_test_id("position")).to_contain_text(f"Step {step} of")
+
+    expect(checkbox(page)).to_be_focused()
+    expect(diagram(page)).to_be_hidden()
+
+
+def test_the_step_buttons_stay_in_place_at_a_question(open_page):
+    page = open_page("/retries")
+    page.evaluate("document.fonts.ready")
+    checkbox(page).check()
+    skip_link = page.get_by_role("link", name="skip the question")
+    expect(skip_link).to_be_visible()
+    back = page.get_by_test_id("back")
+    place = back.bounding_box()
+
+    back.click()
+
+    expect(skip_link).to_be_hidden()
+    assert back.bounding_box() == pytest.approx(place, abs=1)
+
+
+@pytest.mark.parametrize("window", [DESKTOP, SIDEWAYS_TABLET, MONITOR], ids=["laptop", "tablet", "monitor"])
+def test_the_menus_stay_on_the_screen(open_page, window):
+    page = open_page("/hardened-queue", viewport=window)  # It has the longest menu of other runs.
+    checkbox(page).check()
+
+    for button in (page.get_by_text("Other runs"), page.get_by_label("More options")):
+        button.click()
+        menu = page.locator("#stage .menu[open] .menu-items")
+        expect(menu).to_be_in_viewport(ratio=0.99)
+        for entry in menu.get_by_role("link").all():
+            entry.click(trial=True)
+
+
+@pytest.mark.parametrize("window", [SIDEWAYS_TABLET, DESKTOP, LARGE_DESKTOP], ids=["tablet", "laptop", "large laptop"])
+def test_the_longest_tab_bar_stays_in_one_row(open_page, window):
+    page = open_page("/outbox/dual-write?step=last", viewport=window)
+    page.get_by_test_id("outcome").get_by_role("link", name="Why?").click()
+    expect(page.locator("#tab-why")).to_be_visible()
+
+    expect(checkbox(page)).to_be_visible()
+    first_tab = page.locator("#tab-log").bounding_box()
+    assert page.locator(".tabs").bounding_box()["height"] < 1.5 * first_tab["height"]
+
+
+@pytest.mark.parametrize("window", [PHONE, UPRIGHT_TABLET], ids=["phone", "upright tablet"])
+def test_a_narrow_window_always_shows_the_diagram(open_page, window):
+    page = open_page("/retries")
+    checkbox(page).check()
+
+    page.set_viewport_size(window)
+
+    expect(checkbox(page)).to_be_hidden()
+    expect(diagram(page)).to_be_visible()
+
+
+def test_a_printed_page_always_shows_the_diagram(open_page):
+    page = open_page("/retries")
+    checkbox(page).check()
+
+    page.emulate_media(media="print")
+
+    expect(diagram(page)).to_be_visible()
+
+
+@pytest.mark.parametrize("url", ["/", "/retries?view=present&tab=log", "/retries?view=embed", "/retries/compare"])
+def test_a_stage_without_a_chapters_text_has_no_checkbox(open_page, url):
+    page = open_page(url)
+
+    expect(page.get_by_test_id("stage")).to_be_visible()
+    expect(page.get_by_text("Hide diagram")).to_have_count(0)
