@@ -1,7 +1,26 @@
+import json
+
 from browser_helpers import PYTHON_TIMEOUT_MS, run_code, run_code_and_edit_it, write_code
 from playwright.sync_api import expect
 
 from lessons import quiz
+
+
+def open_question(open_page, name):
+    """Open an attempt that starts with this question. The quiz draws at random, so the attempt has to be imported."""
+    page = open_page("/quiz")
+    page.get_by_role("button", name="Start the quiz").click()
+    page.wait_for_url("**/quiz/*/1")
+    progress = page.request.get("/progress/export.json").json()
+    progress["quiz"][0]["questions"][0] |= {"name": name, "objective": quiz.questions()[name].objective}
+    file = {"name": "progress.json", "mimeType": "application/json", "buffer": json.dumps(progress).encode()}
+
+    page = open_page("/progress")
+    page.get_by_label("Import a progress file").set_input_files(file)
+    page.get_by_role("button", name="Import", exact=True).click()
+    expect(page.locator(".notice.good")).to_be_visible()
+    page.goto("/quiz/1/1")
+    return page
 
 
 def test_learner_answers_every_kind_of_question_and_passes(open_page, violations):
@@ -84,3 +103,12 @@ def test_continue_leads_to_the_quiz_after_a_related_run_and_another_answer(open_
     page.goto("/")
     page.get_by_role("link", name="Continue:").click()
     expect(page).to_have_url("/quiz")
+
+
+def test_a_prediction_can_have_quotes_around_its_strings(open_page):
+    page = open_question(open_page, "record-then-crash")
+
+    page.get_by_label("Your prediction").fill('"crashed"\n“skipped”\n0')
+    page.get_by_role("button", name="Check answer").click()
+
+    expect(page.get_by_test_id("feedback")).to_contain_text("Correct.")

@@ -236,10 +236,23 @@ def test_commas_can_separate_the_values_of_any_prediction(separator):
         assert not question.is_correct(separator.join(values[:-1]))
 
 
-def test_output_that_contains_commas_can_be_typed_as_it_is_printed():
-    question = replace(of_kind("predict")[0], program="print([1, 2])")
+@pytest.mark.parametrize(("opening", "closing"), ['""', "''", "“”", "‘’", "„“", "‚‘"])
+def test_quotes_around_the_values_of_any_prediction_are_ignored(opening, closing):
+    for question in of_kind("predict"):
+        values = [f"{opening}{value}{closing}" for value in question.output.split()]
 
-    assert question.is_correct("[1, 2]")
+        assert question.is_correct("\n".join(values))
+        assert question.is_correct(", ".join(values))
+        assert not question.is_correct("\n".join(values[:-1]))
+        assert not question.is_correct("\n".join([*values[:-1], f"{opening}wrong{closing}"]))
+
+
+@pytest.mark.parametrize("output", ["[1, 2]", "['a', 'b']"])
+def test_output_that_contains_commas_or_quotes_can_be_typed_as_printed_or_without_the_quotes(output):
+    question = replace(of_kind("predict")[0], program=f"print({output})")
+
+    assert question.is_correct(output)
+    assert question.is_correct(output.replace("'", ""))
 
 
 def test_correct_option_is_not_given_away_by_its_length():
