@@ -112,3 +112,14 @@ def test_a_prediction_can_have_quotes_around_its_strings(open_page):
     page.get_by_role("button", name="Check answer").click()
 
     expect(page.get_by_test_id("feedback")).to_contain_text("Correct.")
+
+
+def test_the_question_about_a_killed_process_leads_to_a_crash_but_leaves_the_goal_to_the_learner(open_page):
+    page = open_question(open_page, "dual-write")
+    page.get_by_role("radio").first.check()
+    page.get_by_role("button", name="Check answer").click()
+
+    page.get_by_text("See a related run").get_by_role("link").click()
+
+    expect(page.get_by_test_id("caption")).to_contain_text("Checkout crashes")
+    expect(page.locator(".scene.current [data-testid=goal]:not(.reached)")).to_be_visible()
