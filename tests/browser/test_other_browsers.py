@@ -279,3 +279,25 @@ def test_the_diagram_stays_hidden_until_the_next_scene(driver, server):
     find(driver, ".scene.current .continue a").click()
     find(driver, ".scene + .scene #stage")
     assert driver.execute_script(diagram_height) > 0
+
+
+def test_space_pauses_and_resumes_a_run_and_scrolls_once_it_has_ended(driver, server):
+    from selenium.webdriver import ActionChains, Keys
+    from selenium.webdriver.support.wait import WebDriverWait
+
+    playing = "#stage:not([aria-busy]) [id^=stream-]"
+    paused = "#stage:not([aria-busy]) [data-name=play]"
+    driver.set_window_size(1366, 800)
+    driver.get(f"{server.url}/outbox?pace=5000")
+    find(driver, Stage.PLAY).click()
+    find(driver, playing)
+    for state in (paused, playing, paused):
+        ActionChains(driver).send_keys(Keys.SPACE).perform()
+        find(driver, state)
+    assert driver.execute_script("return scrollY") == 0
+
+    find(driver, "#seek").send_keys(Keys.END)
+    find(driver, "#step-forward[aria-disabled]")
+    find(driver, "#caption").click()
+    ActionChains(driver).send_keys(Keys.SPACE).perform()
+    WebDriverWait(driver, TIMEOUT_MS / 1000).until(lambda _: driver.execute_script("return scrollY > 0"))

@@ -71,6 +71,7 @@ addEventListener("online", followReader);
 // A click in a tab's panel focuses the panel, which would then swallow the keys that page through the text.
 // The arrow keys still scroll the panel.
 slot.addEventListener("keydown", (event) => {
+  if (event.defaultPrevented) return; // Space has paused or resumed the run.
   const directions = { PageDown: 1, PageUp: -1, " ": event.shiftKey ? -1 : 1 };
   const direction = directions[event.key];
   if (!direction || event.ctrlKey || event.metaKey || !event.target.closest(".panel")) return;

@@ -116,3 +116,18 @@ def test_a_stream_that_opens_while_the_next_run_is_loading_is_closed_too(open_pa
 
         expect(play).to_contain_text("Play")
         streams.expect_open(0)
+
+
+def test_space_pauses_a_run_but_does_not_replay_the_next_one(open_page):
+    page = open_page("/playground?pace=5000")
+    play = page.get_by_test_id("play")
+    play.click()
+    expect(play).to_have_text("Pause")
+
+    page.keyboard.press("Space")
+    expect(play).to_have_text("Play")
+
+    page.locator("#example-2").click()
+    expect(play).to_have_text("Play again")
+    page.keyboard.press("Space")
+    page.wait_for_function("() => scrollY > 0")
