@@ -291,3 +291,16 @@ def test_a_wrapped_line_of_code_continues_to_the_right_of_where_it_starts(open_p
 
     assert indents
     assert min(indents) > 0
+
+
+def test_the_slides_on_dead_letters_show_the_problem_the_fixes_and_the_replay(open_page):
+    page = open_page("/teach/plans/dead-letters/present", viewport=PROJECTOR)
+    jump(page, "You're on call")
+    expect(page.get_by_test_id("outcome")).to_have_text("2 dead letters")
+
+    press(page, "PageDown")
+    expect(page.get_by_text("Both jobs wait there")).to_be_visible()
+
+    for caption in ("changes the address", "deploys a fix", "replays job-1", "After the replay"):
+        press(page, "PageDown")
+        expect(page.get_by_test_id("caption")).to_contain_text(caption)

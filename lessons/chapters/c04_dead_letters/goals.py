@@ -11,5 +11,6 @@ GOALS = [
         explanation="One job had bad data and the other hit a bug. Each needed its own fix, and then a replay.",
         is_reached=lambda end: judge_bad_jobs(end).status == "good",
         solution={"ops": "address template replay"},
+        solution_steps=("address-corrected", "fix-deployed", "replay"),
     ),
 ]
