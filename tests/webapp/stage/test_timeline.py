@@ -6,6 +6,7 @@ import pytest
 
 from lessons.catalog import contents
 from tests.markup import parse_html
+from webapp.stage import timeline
 from webapp.stage.svg import SANS_CHAR_WIDTH
 from webapp.stage.timeline import AXIS_HEIGHT, LABEL_WIDTH, ROW_HEIGHT, WIDTH, render_timeline, step_positions
 
@@ -73,3 +74,14 @@ def test_no_time_on_the_axis_is_cut_off(max_attempts):
     label = parse_html(render_timeline(run.recording, run.last)).select("text.middle")[-1]
 
     assert float(label["x"]) + len(label.text) * SANS_CHAR_WIDTH / 2 <= WIDTH
+
+
+@pytest.mark.parametrize(("left_out", "note"), [(0, None), (1, "1 more row not shown"), (2, "2 more rows not shown")])
+def test_the_picture_and_its_text_alternative_count_the_rows_that_are_left_out(monkeypatch, left_out, note):
+    run = contents.scenario("redelivery").play()
+    monkeypatch.setattr(timeline, "MAX_ROWS", len(timeline.build_rows(run.recording, run.last)) - left_out)
+
+    svg = parse_html(render_timeline(run.recording, run.last)).svg
+
+    for texts in ([text.text for text in svg.select("text")], svg["aria-label"].split("; ")):
+        assert [text for text in texts if "not shown" in text] == ([note] if note else [])
