@@ -87,6 +87,16 @@ def test_the_log_goes_on_streaming_when_the_diagram_is_hidden_during_playback(op
     expect(diagram(page)).to_be_hidden()
 
 
+def test_the_timeline_of_a_long_run_does_not_point_to_the_hidden_diagram(open_page):
+    page = open_page("/job-queue/add-workers?sale=long&step=last")
+    checkbox(page).check()
+
+    page.locator("#tab-timeline").click()
+
+    expect(page.get_by_test_id("panel")).to_contain_text("too many steps")
+    expect(page.get_by_test_id("panel")).not_to_contain_text("diagram")
+
+
 def test_the_next_scene_shows_its_diagram(open_page):
     page = open_page("/retries")
     checkbox(page).check()
