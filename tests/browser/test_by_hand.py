@@ -1,7 +1,7 @@
 import re
 
 import pytest
-from browser_helpers import PHONE
+from browser_helpers import PHONE, wait_for_stage
 from playwright.sync_api import expect
 
 
@@ -38,6 +38,19 @@ def test_learner_finishes_a_job_by_keyboard_undoes_with_back_and_keeps_the_goals
     expect(button(page, "Checkout: Enqueue")).to_be_focused()
     page.reload()
     expect(reached).to_have_count(1)
+
+
+def test_a_later_crash_is_not_a_cause_of_losing_a_job(open_page):
+    page = open_page("/job-queue/by-hand")
+    for last_action in ("Ack", "Crash"):
+        for name in ("Checkout: Enqueue", "Worker A: Claim", f"Worker A: {last_action}"):
+            button(page.get_by_test_id("stage"), name).click()
+            wait_for_stage(page)
+    expect(page.get_by_test_id("caption")).to_contain_text("crashes")
+
+    button(page.get_by_test_id("outcome"), "Why?").click()
+
+    expect(page.get_by_test_id("causes").locator("li").last).to_contain_text("acks job-1")
 
 
 @pytest.mark.parametrize("view", ["page", "embed"])
