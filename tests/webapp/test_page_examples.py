@@ -8,12 +8,13 @@ from webapp import create_app
 
 @pytest.fixture(scope="module")
 def read(tmp_path_factory):
-    """read(url, test_id) returns the text of one part of the stage."""
+    """read(url, test_id) returns the text of one part of the stage, on one line."""
     client = create_app({"DATABASE": tmp_path_factory.mktemp("data")}).test_client()
 
     def read(url, test_id):
-        page = BeautifulSoup(client.get(url).text, "html.parser")
-        return page.select_one(f"[data-testid={test_id}]").get_text(" ", strip=True)
+        page = BeautifulSoup(client.get(url, follow_redirects=True).text, "html.parser")
+        element = page.select_one(f"[data-testid={test_id}]")
+        return " ".join(element.text.split())
 
     return read
 
@@ -26,6 +27,10 @@ def test_sync_checkout_charges_the_card_and_shows_an_error(read):
 
 def test_a_claimed_job_is_hidden_from_other_workers(read):
     assert "gets nothing" in read("/job-queue?step=empty-poll", "caption")
+
+
+def test_an_ack_deletes_the_job(read):
+    assert read("/job-queue?step=first-ack", "caption") == "Worker A acks job-1, and the queue deletes it."
 
 
 def test_retries_outlast_the_outage(read):
