@@ -293,6 +293,19 @@ def test_a_wrapped_line_of_code_continues_to_the_right_of_where_it_starts(open_p
     assert min(indents) > 0
 
 
+def test_zooming_in_does_not_squeeze_the_text_around_a_diagram(open_page):
+    def measure_caption(zoom):
+        window = {name: round(size / zoom) for name, size in PROJECTOR.items()}
+        page = open_page(BACKOFF_RUN, viewport=window)
+        press(page, "c")
+        expect(page.locator(".panel-code")).to_be_visible()
+        expect(page.get_by_test_id("diagram")).to_be_in_viewport(ratio=0.99)
+        font_size = "(caption) => parseFloat(getComputedStyle(caption).fontSize)"
+        return zoom * page.get_by_test_id("caption").evaluate(font_size)
+
+    assert measure_caption(1.5) == pytest.approx(measure_caption(1), rel=0.1)
+
+
 def test_the_slides_on_dead_letters_show_the_problem_the_fixes_and_the_replay(open_page):
     page = open_page("/teach/plans/dead-letters/present", viewport=PROJECTOR)
     jump(page, "You're on call")
