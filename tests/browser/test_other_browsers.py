@@ -148,7 +148,8 @@ def test_learner_fails_and_then_passes_every_round_of_build_it(driver, server):
                 lambda _: find(driver, "[data-outcome], [data-python=failed]"),
                 f"The check of {version}.py didn't finish in round {round.number}.",
             )
-            assert find(driver, "#result").get_attribute("data-status") == status
+            status_message = find(driver, "[role=status][data-status]").text
+            assert find(driver, "#result").get_attribute("data-status") == status, status_message
             find(driver, "#stage .diagram svg")
 
 
