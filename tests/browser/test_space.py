@@ -1,7 +1,7 @@
 """Space pauses and resumes a run that is in progress on the screen, and otherwise keeps its usual meaning."""
 
 import pytest
-from browser_helpers import PHONE, delayed_network, run_code, wait_for_scrolling, wait_for_stage
+from browser_helpers import DESKTOP, PHONE, ZOOMED_200, delayed_network, run_code, wait_for_scrolling, wait_for_stage
 from playwright.sync_api import expect
 
 SLOW = "pace=5000"  # At this pace, a run can't end by itself during a test.
@@ -22,7 +22,7 @@ def pause(page):
     expect(play_button(page)).to_have_text("Play")
 
 
-def expect_space_to_leave(page, label):
+def expect_space_to_set_label(page, label):
     """Press Space, and check that the Play button gets this label while the page and the focus stay where they are."""
     wait_for_scrolling(page)
     position = page.evaluate("scrollY")
@@ -64,30 +64,31 @@ def test_space_pauses_and_resumes(open_page, path):
     play(page)
 
     for label in ("Play", "Pause", "Play"):
-        expect_space_to_leave(page, label)
+        expect_space_to_set_label(page, label)
 
 
 def test_space_pauses_in_a_narrow_window(open_page):
     page = open_page(f"/retries?step=1&{SLOW}", viewport=PHONE)
     play(page)
 
-    expect_space_to_leave(page, "Play")
-    expect_space_to_leave(page, "Pause")
+    expect_space_to_set_label(page, "Play")
+    expect_space_to_set_label(page, "Pause")
 
 
 def test_space_pauses_a_run_that_was_playing_when_the_page_opened(open_page):
     page = open_page(f"/retries?step=1&play=1&{SLOW}")
 
-    expect_space_to_leave(page, "Play")
+    expect_space_to_set_label(page, "Play")
 
 
-def test_space_pauses_after_a_click_in_the_code_tab(open_page):
-    page = open_page(f"/retries?step=1&tab=code&{SLOW}")
+@pytest.mark.parametrize("window", [DESKTOP, ZOOMED_200], ids=["beside the text", "filling the window"])
+def test_space_pauses_after_a_click_in_the_code_tab(open_page, window):
+    page = open_page(f"/retries?step=1&tab=code&{SLOW}", viewport=window)
     play(page)
     page.get_by_test_id("panel").click()
 
-    expect_space_to_leave(page, "Play")
-    expect_space_to_leave(page, "Pause")
+    expect_space_to_set_label(page, "Play")
+    expect_space_to_set_label(page, "Pause")
 
 
 @pytest.mark.parametrize(
@@ -189,6 +190,26 @@ def test_space_scrolls_in_the_scene_after_a_paused_run(open_page):
     expect_space_to_page_through_scenes(page)
 
 
+def test_space_scrolls_in_the_takeaway_after_a_paused_run(open_page):
+    page = open_page(f"/outbox/pay-again?scene=what-about-the-card&{SLOW}")
+    play(page)
+    pause(page)
+    continue_to_next_scene(page)
+    expect(page.get_by_role("heading", name="Takeaway")).to_be_focused()
+
+    expect_space_to_scroll(page)
+
+
+def test_space_scrolls_when_only_the_end_of_the_log_is_left_in_a_narrow_window(open_page):
+    page = open_page(f"/outbox?{SLOW}", viewport=PHONE)
+    play(page)
+    pause(page)
+
+    page.get_by_test_id("stage").evaluate("(stage) => scrollBy(0, stage.getBoundingClientRect().bottom - 200)")
+
+    expect_space_to_scroll(page)
+
+
 def test_space_does_not_start_the_run_of_a_scene_that_is_still_loading(open_page):
     page = open_page(f"/outbox?{SLOW}")
     play(page)
@@ -203,19 +224,22 @@ def test_space_does_not_start_the_run_of_a_scene_that_is_still_loading(open_page
     expect(play_button(page)).not_to_have_text("Pause")
 
 
-def test_space_scrolls_while_the_start_pages_demo_is_off_the_screen(open_page):
-    page = open_page("/")
-    page.get_by_test_id("demo-crash").click()
-    expect(play_button(page)).to_have_text("Pause")
-    expect_space_to_leave(page, "Play")
+@pytest.mark.parametrize("label", ["Pause", "Play"], ids=["playing", "paused"])
+def test_space_scrolls_while_the_start_pages_demo_is_off_the_screen(open_page, label):
+    page = open_page("/", intercept=True)
+    page.route("**/stream?*", lambda route: None)  # The demo has no slow speed, so hold back its steps instead.
+    play(page)
+    expect_space_to_set_label(page, "Play")
+    if label == "Pause":
+        expect_space_to_set_label(page, "Pause")
 
     page.locator("#contents").evaluate("(heading) => heading.scrollIntoView()")
 
     expect_space_to_scroll(page)
-    expect(play_button(page)).to_have_text("Play")
+    expect(play_button(page)).to_have_text(label)
 
 
-def test_space_works_a_checkbox_a_menu_a_field_and_a_button_during_a_run(open_page):
+def test_space_keeps_its_usual_meaning_on_controls_during_a_run(open_page):
     page = open_page(f"/retries?step=1&tab=settings&{SLOW}")
     play(page)
 
@@ -243,7 +267,7 @@ def test_space_steps_forward_in_the_presenter_view_and_in_an_embed(open_page, vi
     pause(page)
     step = int(page.locator("#step-number").inner_text())
 
-    expect_space_to_leave(page, "Play")
+    expect_space_to_set_label(page, "Play")
 
     expect(page.locator("#step-number")).to_have_text(str(step + 1))
 
@@ -251,14 +275,18 @@ def test_space_steps_forward_in_the_presenter_view_and_in_an_embed(open_page, vi
 def test_space_types_in_build_its_editor_and_pauses_only_a_run_that_is_showing(open_page):
     page = open_page("/build")
     run_code(page)
-    page.get_by_role("button", name="Watch it").click()
-    expect(play_button(page)).to_have_text("Pause")
-    expect_space_to_leave(page, "Play")
-    expect_space_to_leave(page, "Pause")
+    page.locator("#seek").press("Home")
+    expect(page.locator("#step-number")).to_have_text("1")
+    page.get_by_label("More options").click()
+    page.get_by_role("link", name="Slow").click()
+    play(page)
+    expect_space_to_set_label(page, "Play")
+    expect_space_to_set_label(page, "Pause")
 
     editor = page.locator(".code-editor .cm-content")
     editor.press_sequentially("# x y")
     expect(editor).to_contain_text("# x y")
+    expect(play_button(page)).to_have_text("Pause")
 
     page.get_by_role("button", name="Guide").click()
     guide = page.get_by_role("region", name="Guide")

@@ -118,8 +118,9 @@ def test_a_stream_that_opens_while_the_next_run_is_loading_is_closed_too(open_pa
         streams.expect_open(0)
 
 
-def test_space_pauses_a_run_but_does_not_replay_the_next_one(open_page):
-    page = open_page("/playground?pace=5000")
+@pytest.mark.parametrize("jobs", ["3", "many"], ids=["another run", "an error"])
+def test_space_pauses_a_run_and_scrolls_once_the_form_has_replaced_it(open_page, jobs):
+    page = open_page("/playground?pace=5000", errors=("400",))
     play = page.get_by_test_id("play")
     play.click()
     expect(play).to_have_text("Pause")
@@ -127,7 +128,11 @@ def test_space_pauses_a_run_but_does_not_replay_the_next_one(open_page):
     page.keyboard.press("Space")
     expect(play).to_have_text("Play")
 
-    page.locator("#example-2").click()
-    expect(play).to_have_text("Play again")
+    paused_stage = page.get_by_test_id("stage").element_handle()
+    page.locator("#setting-jobs").fill(jobs)
+    page.keyboard.press("Enter")
+    paused_stage.wait_for_element_state("hidden")
+    page.get_by_role("heading", level=1).click()
+    position = page.evaluate("scrollY")
     page.keyboard.press("Space")
-    page.wait_for_function("() => scrollY > 0")
+    page.wait_for_function("(position) => scrollY > position", arg=position)
