@@ -1,7 +1,16 @@
 """Space pauses and resumes a run that is in progress on the screen, and otherwise keeps its usual meaning."""
 
 import pytest
-from browser_helpers import DESKTOP, PHONE, ZOOMED_200, delayed_network, run_code, wait_for_scrolling, wait_for_stage
+from browser_helpers import (
+    DESKTOP,
+    PHONE,
+    UPRIGHT_TABLET,
+    ZOOMED_200,
+    delayed_network,
+    run_code,
+    wait_for_scrolling,
+    wait_for_stage,
+)
 from playwright.sync_api import expect
 
 SLOW = "pace=5000"  # At this pace, a run can't end by itself during a test.
@@ -67,9 +76,12 @@ def test_space_pauses_and_resumes(open_page, path):
         expect_space_to_set_label(page, label)
 
 
-def test_space_pauses_in_a_narrow_window(open_page):
-    page = open_page(f"/retries?step=1&{SLOW}", viewport=PHONE)
+@pytest.mark.parametrize("window", [PHONE, UPRIGHT_TABLET], ids=["phone", "upright tablet"])
+@pytest.mark.parametrize("edge", ["start", "end"])
+def test_space_pauses_in_a_narrow_window_while_pause_is_showing(open_page, window, edge):
+    page = open_page(f"/retries?step=1&{SLOW}", viewport=window)
     play(page)
+    play_button(page).evaluate("(button, block) => button.scrollIntoView({ block })", edge)
 
     expect_space_to_set_label(page, "Play")
     expect_space_to_set_label(page, "Pause")
@@ -196,6 +208,30 @@ def test_space_scrolls_in_the_takeaway_after_a_paused_run(open_page):
     pause(page)
     continue_to_next_scene(page)
     expect(page.get_by_role("heading", name="Takeaway")).to_be_focused()
+
+    expect_space_to_scroll(page)
+
+
+def test_space_resumes_a_dimmed_run_once_a_narrower_window_shows_it_again(open_page):
+    page = open_page(f"/outbox/pay-again?scene=what-about-the-card&{SLOW}")
+    play(page)
+    pause(page)
+    continue_to_next_scene(page)
+    expect(page.locator(".receded")).to_have_count(1)
+
+    page.set_viewport_size(UPRIGHT_TABLET)
+    wait_for_scrolling(page)
+    play_button(page).scroll_into_view_if_needed()
+
+    expect_space_to_set_label(page, "Pause")
+
+
+def test_space_scrolls_in_the_settings_below_a_paused_comparison(open_page):
+    page = open_page(f"/redelivery/compare?{SLOW}", viewport=PHONE)
+    play(page)
+    pause(page)
+
+    page.get_by_role("group", name="Settings for the left run").evaluate("(group) => group.scrollIntoView()")
 
     expect_space_to_scroll(page)
 
