@@ -77,11 +77,11 @@ def test_space_pauses_and_resumes(open_page, path):
 
 
 @pytest.mark.parametrize("window", [PHONE, UPRIGHT_TABLET], ids=["phone", "upright tablet"])
-@pytest.mark.parametrize("edge", ["start", "end"])
-def test_space_pauses_in_a_narrow_window_while_pause_is_showing(open_page, window, edge):
+@pytest.mark.parametrize("part", ["#now", "#play", "#panel"])
+def test_space_pauses_in_a_narrow_window_while_any_part_of_the_run_is_showing(open_page, window, part):
     page = open_page(f"/retries?step=1&{SLOW}", viewport=window)
     play(page)
-    play_button(page).evaluate("(button, block) => button.scrollIntoView({ block })", edge)
+    page.locator(part).evaluate("(part) => part.scrollIntoView()")
 
     expect_space_to_set_label(page, "Play")
     expect_space_to_set_label(page, "Pause")
@@ -236,12 +236,12 @@ def test_space_scrolls_in_the_settings_below_a_paused_comparison(open_page):
     expect_space_to_scroll(page)
 
 
-def test_space_scrolls_when_only_the_end_of_the_log_is_left_in_a_narrow_window(open_page):
+def test_space_scrolls_once_a_paused_run_is_leaving_a_narrow_window(open_page):
     page = open_page(f"/outbox?{SLOW}", viewport=PHONE)
     play(page)
     pause(page)
 
-    page.get_by_test_id("stage").evaluate("(stage) => scrollBy(0, stage.getBoundingClientRect().bottom - 200)")
+    page.get_by_test_id("stage").evaluate("(stage) => scrollBy(0, stage.getBoundingClientRect().bottom - 100)")
 
     expect_space_to_scroll(page)
 

@@ -125,6 +125,7 @@ def test_space_pauses_a_run_and_scrolls_once_the_form_has_replaced_it(open_page,
     play.click()
     expect(play).to_have_text("Pause")
 
+    page.locator("#stage .charts").evaluate("(charts) => charts.scrollIntoView()")
     page.keyboard.press("Space")
     expect(play).to_have_text("Play")
 
