@@ -1,6 +1,6 @@
 """What the Timeline tab draws. Positions are read back as step numbers, so the snapshots hold no pixels."""
 
-from itertools import pairwise
+from itertools import pairwise, permutations
 
 import pytest
 
@@ -48,6 +48,24 @@ def test_timeline(slug, settings, step, snapshot):
     run = contents.scenario(slug).play(**settings)
     svg = parse_html(render_timeline(run.recording, run.step_number(step))).svg
     assert "\n".join(describe(svg, step_positions(run.recording))) == snapshot
+
+
+def test_a_retried_job_is_described_as_ready_before_it_is_leased():
+    run = contents.scenario("retries").play()
+    svg = parse_html(render_timeline(run.recording, run.last)).svg
+
+    assert "delayed, then ready, then leased to the worker, then acked" in svg["aria-label"]
+
+
+@pytest.mark.parametrize("labels", list(permutations(["delayed", "ready", "acked"])), ids="-".join)
+def test_states_that_begin_at_the_same_step_are_described_in_the_order_that_they_happened(monkeypatch, labels):
+    row = timeline.Row(states=[(2, label, "plain") for label in labels])
+    monkeypatch.setattr(timeline, "build_rows", lambda recording, number: {"job-1": row})
+    run = contents.scenario("retries").play()
+
+    svg = parse_html(render_timeline(run.recording, run.last)).svg
+
+    assert svg["aria-label"].removeprefix("job-1: ").split(", then ") == list(labels)
 
 
 def test_good_and_bad_marks_differ_in_shape_as_well_as_color():
