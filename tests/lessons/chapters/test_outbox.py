@@ -48,6 +48,31 @@ def test_the_last_frame_shows_what_became_of_the_transaction(crash, title, sent)
     assert recipients("outbox/one-transaction", crash=crash) == sent
 
 
+@pytest.mark.parametrize("outage", ["none", "brief", "endless"])
+@pytest.mark.parametrize(("ada", "afterward"), [("dual-write", "Database"), ("outbox", "One transaction per order")])
+def test_a_frame_that_also_holds_an_earlier_order_says_whose_transaction_it_is(ada, afterward, outage):
+    run = contents.scenario("outbox").play(ada=ada, outage=outage)
+    begin = run.end.latest(facts.TransactionBegun).number
+    commit = run.end.latest(facts.Committed).number
+
+    def title(step):
+        (zone,) = run.scenario.diagram(run.at(step)).zones
+        return zone.title
+
+    assert {title(step) for step in range(begin, commit)} == {"Bola's transaction, open"}
+    assert title(commit) == "Bola's transaction, committed"
+    assert title("last") == afterward
+
+
+@pytest.mark.parametrize(("path", "settings"), [("outbox", {"ada": "outbox"}), ("outbox/one-transaction", {})])
+def test_the_frame_around_the_first_order_names_no_customer(path, settings):
+    run = contents.scenario(path).play(**settings)
+
+    titles = [zone.title for step in ("rows-pending", "commit") for zone in run.scenario.diagram(run.at(step)).zones]
+
+    assert titles == ["One transaction, open", "One transaction, committed"]
+
+
 def test_a_job_enqueued_before_its_order_needs_a_retry():
     assert recipients("outbox/enqueue-first") == []
     assert recipients("outbox/enqueue-first", not_found="retry") == ["Ada"]
