@@ -4,6 +4,8 @@ They differ from Chromium in layout, in scrolling and in the Content Security Po
 """
 
 import sys
+from itertools import cycle
+from unittest.mock import Mock
 
 import pytest
 from browser_helpers import DESKTOP, PYTHON_TIMEOUT_MS, TIMEOUT_MS, Stage
@@ -28,14 +30,34 @@ def driver(request):
 
 
 def find(driver, selector, timeout_ms=TIMEOUT_MS):
-    """Wait for an element to appear, and return it."""
-    from selenium.common import NoSuchFrameException
+    """Wait for an element to appear, and return it. Raises TimeoutException if it doesn't appear in time."""
+    from selenium.common import NoSuchFrameException, StaleElementReferenceException
+    from selenium.webdriver.support.wait import WebDriverWait
 
-    driver.implicitly_wait(timeout_ms / 1000)
-    try:
-        return driver.find_element("css selector", selector)
-    except NoSuchFrameException:  # WebKitWebDriver stops waiting if the page unloads, as it does after a form is sent.
-        return driver.find_element("css selector", selector)
+    # WebKitWebDriver raises these if the page unloads during a search, or a playing run replaces the element it found.
+    interruptions = [NoSuchFrameException, StaleElementReferenceException]
+    wait = WebDriverWait(driver, timeout_ms / 1000, poll_frequency=0.1, ignored_exceptions=interruptions)
+    return wait.until(lambda _: driver.find_element("css selector", selector), f"No element matches {selector}")
+
+
+def test_find_looks_again_until_the_element_appears_or_its_time_is_up():
+    require_package("selenium")
+    from selenium.common import (
+        NoSuchElementException,
+        NoSuchFrameException,
+        StaleElementReferenceException,
+        TimeoutException,
+    )
+
+    errors = [StaleElementReferenceException, NoSuchFrameException, NoSuchElementException]
+    driver = Mock()
+
+    driver.find_element.side_effect = [*errors, *errors, "the diagram"]
+    assert find(driver, ".diagram") == "the diagram"
+
+    driver.find_element.side_effect = cycle(errors)
+    with pytest.raises(TimeoutException, match="No element matches"):
+        find(driver, ".diagram", timeout_ms=300)
 
 
 def test_learner_steps_crashes_answers_and_solves_an_exercise(driver, server):
@@ -134,7 +156,6 @@ def test_the_button_and_back_return_from_a_run_to_its_link_in_a_narrow_window(dr
 def test_learner_fails_and_then_passes_every_round_of_build_it(driver, server):
     from selenium.webdriver.support.wait import WebDriverWait
 
-    # One long `find` won't do, because Selenium gives up on a request to Firefox after two minutes.
     wait = WebDriverWait(driver, CHECK_TIMEOUT_MS / 1000)
     driver.get(f"{server.url}/healthz")
     for round in ROUNDS:
@@ -145,7 +166,7 @@ def test_learner_fails_and_then_passes_every_round_of_build_it(driver, server):
             find(driver, ".code-editor")
             find(driver, "[data-run]").click()
             wait.until(
-                lambda _: find(driver, "[data-outcome], [data-python=failed]"),
+                lambda _: driver.find_element("css selector", "[data-outcome], [data-python=failed]"),
                 f"The check of {version}.py didn't finish in round {round.number}.",
             )
             status_message = find(driver, "[role=status][data-status]").text
