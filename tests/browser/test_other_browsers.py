@@ -34,7 +34,7 @@ def find(driver, selector, timeout_ms=TIMEOUT_MS):
     from selenium.common import NoSuchFrameException, StaleElementReferenceException
     from selenium.webdriver.support.wait import WebDriverWait
 
-    # WebKitWebDriver raises these if the page unloads during a search, or a playing run replaces the element it found.
+    # WebKitWebDriver raises an error if, during a search, the page unloads or a playing run replaces the element.
     interruptions = [NoSuchFrameException, StaleElementReferenceException]
     wait = WebDriverWait(driver, timeout_ms / 1000, poll_frequency=0.1, ignored_exceptions=interruptions)
     return wait.until(lambda _: driver.find_element("css selector", selector), f"No element matches {selector}")
