@@ -133,6 +133,7 @@ def test_a_line_for_a_tool_links_to_its_documentation():
         ("worker_disable_prefetch", "gevent"),
         ("unique_for", "unique!"),
         ("publisher confirms", "persistent, `mandatory`"),
+        ("publisher confirms", r"\[durable queues\]\(/troubleshoot/broker-lost-data"),
     ],
 )
 def test_a_setting_that_can_do_harm_has_its_warning_in_the_same_line(setting, warning):
