@@ -18,9 +18,11 @@ import pytest
 from tests.benchmarks import attacks
 from tests.benchmarks.client import Browser, wait_until
 from tests.benchmarks.lecture import open_lecture
-from tests.benchmarks.servers import GUNICORN, start_app, start_gunicorn
+from tests.benchmarks.servers import GUNICORN, ROOT, start_app, start_gunicorn
 
 pytestmark = pytest.mark.integration
+
+SEND_TIMEOUT_S = 0.5
 
 on_both_servers = pytest.mark.parametrize("start_server", [start_app, start_gunicorn], ids=["built-in", "gunicorn"])
 
@@ -143,6 +145,55 @@ def test_head_sends_no_body(start_server, tmp_path):
 
     assert [head[:12] for head in heads] == [b"HTTP/1.1 200"] * 4
     assert body == b"ok\n"
+
+
+@pytest.fixture
+def short_send_timeout(tmp_path, monkeypatch):
+    """Make the servers that a test starts give up on a stalled stream after SEND_TIMEOUT_S."""
+    # The application must not be imported before gevent's monkey patches.
+    (tmp_path / "sitecustomize.py").write_text(
+        "from gevent import monkey; monkey.patch_all()\n"
+        "from webapp.http import connection\n"
+        f"connection.SEND_TIMEOUT_S = {SEND_TIMEOUT_S}\n"
+    )
+    monkeypatch.setenv("PYTHONPATH", f"{tmp_path}{os.pathsep}{ROOT}")
+
+
+@on_both_servers
+@pytest.mark.usefixtures("short_send_timeout")
+def test_an_idle_connection_stays_open_after_a_stream(start_server, tmp_path, capfd):
+    with start_server(str(tmp_path)) as server, closing(HTTPConnection("127.0.0.1", server.port, timeout=60)) as client:
+        client.request("GET", "/redelivery/stream?pace=0")
+        assert b"the run is over" in client.getresponse().read()
+
+        time.sleep(3 * SEND_TIMEOUT_S)
+        client.request("GET", "/healthz")
+        assert client.getresponse().status == 200
+
+    assert capfd.readouterr().err == ""  # This also catches an error in sitecustomize.py.
+
+
+@on_both_servers
+@pytest.mark.usefixtures("short_send_timeout")
+def test_a_client_that_stops_reading_a_stream_is_dropped(start_server, tmp_path):
+    def is_connected(server, client):
+        peers = []
+        for process in (server.process, *server.process.children()):
+            with suppress(psutil.NoSuchProcess):
+                peers += [connection.raddr for connection in process.net_connections()]
+        return client.getsockname() in peers
+
+    with start_server(str(tmp_path)) as server, socket.socket() as client:
+        client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4_096)
+        client.settimeout(60)
+        client.connect(("127.0.0.1", server.port))
+        client.sendall(b"GET /job-queue/sale/stream?step=1&pace=0 HTTP/1.1\r\nHost: x\r\n\r\n")
+        with client.makefile("rb") as response:
+            assert response.readline().startswith(b"HTTP/1.1 200")
+
+            asyncio.run(wait_until(lambda: not is_connected(server, client)))
+
+            assert b"event: done" not in response.read()
 
 
 def test_after_sigterm_readiness_fails_while_requests_are_still_served_and_logged_as_json(tmp_path):
