@@ -8,7 +8,7 @@ from itertools import cycle
 from unittest.mock import Mock
 
 import pytest
-from browser_helpers import DESKTOP, PYTHON_TIMEOUT_MS, TIMEOUT_MS, Stage
+from browser_helpers import DESKTOP, PYTHON_TIMEOUT_MS, TIMEOUT_MS, Server, Stage
 
 from lessons.build_it.rounds import ROUNDS
 from lessons.catalog import excerpts, exercises
@@ -323,3 +323,49 @@ def test_space_pauses_and_resumes_a_run_and_scrolls_once_it_has_ended(driver, se
     find(driver, "#caption").click()
     ActionChains(driver).send_keys(Keys.SPACE).perform()
     WebDriverWait(driver, TIMEOUT_MS / 1000).until(lambda _: driver.execute_script("return scrollY > 0"))
+
+
+def test_back_to_the_plan_editor_shows_the_saved_plan_or_the_unsaved_text(driver, monkeypatch):
+    from selenium.common import WebDriverException
+    from selenium.webdriver import ActionChains, Keys
+    from selenium.webdriver.support.wait import WebDriverWait
+
+    def wait_for_editor(first_line, label):
+        read = """const text = document.querySelector("#plan");
+          if (document.readyState !== "complete" || text.readOnly) return null;
+          return [text.value.split("\\n")[0], document.querySelector("#save-state").textContent];"""
+        wait = WebDriverWait(driver, TIMEOUT_MS / 1000, ignored_exceptions=[WebDriverException])  # It may reload.
+        wait.until(lambda _: driver.execute_script(read) == [first_line, label], f"{first_line} isn't {label}")
+
+    def type_in_title(keys):
+        driver.execute_script("arguments[0].focus(); arguments[0].setSelectionRange(2, 2)", find(driver, "#plan"))
+        ActionChains(driver).send_keys(keys).perform()
+
+    def present_and_go_back():
+        find(driver, "[value=present]").click()
+        find(driver, "#class-screen")
+        driver.execute_script("history.back()")
+
+    key = "the-instructor-key-of-this-test"
+    monkeypatch.setenv("QUEUE_LAB_INSTRUCTOR_KEY", key)
+    with Server() as server:
+        driver.get(f"{server.url}/teach/plans/new")
+        find(driver, "#key").send_keys(key, Keys.RETURN)
+        wait_for_editor("# My class", "Not saved yet")
+
+        type_in_title("a")
+        present_and_go_back()
+        wait_for_editor("# aMy class", "Saved")
+
+        type_in_title("b")
+        present_and_go_back()
+        wait_for_editor("# baMy class", "Saved")
+
+        type_in_title("c")
+        find(driver, ".kicker a").click()  # WebDriver agrees to leave.
+        find(driver, "#copy-redelivery")
+        driver.execute_script("history.back()")
+        wait_for_editor("# cbaMy class", "Unsaved changes")
+
+        find(driver, "[value=save]").click()
+        wait_for_editor("# cbaMy class", "Saved")

@@ -2,6 +2,7 @@
 
 from typing import Any
 
+from flask import request, url_for
 from werkzeug.exceptions import ServiceUnavailable, TooManyRequests
 
 from lessons.authoring import params
@@ -19,7 +20,13 @@ def build_context(plan: SavedPlan) -> dict[str, Any]:
 
     Parsing a plan records its runs, which can be slow. So only a signed-in instructor gets the title and the preview.
     """
-    context = {"plan": plan, "plan_title": "Your plan", "quiz_names": poll_questions.list_quiz_names()}
+    context = {
+        "plan": plan,
+        "plan_title": "Your plan",
+        "edited_version": plan.version,
+        "editor_url": _editor_url(plan),
+        "quiz_names": poll_questions.list_quiz_names(),
+    }
     if auth.may_teach():
         context["plan_title"] = lesson_plans.summarize(plan.text).title
         try:
@@ -27,6 +34,13 @@ def build_context(plan: SavedPlan) -> dict[str, Any]:
         except (ServiceUnavailable, TooManyRequests) as error:  # The instructor must still be able to reach the text.
             context["preview"] = f"There is no preview right now. {error.description}"
     return context
+
+
+def _editor_url(plan: SavedPlan) -> str:
+    """Return a URL that opens the editor again. A plan has no URL of its own until it is saved."""
+    if plan.is_saved:
+        return url_for("plans.edit", plan_id=plan.id)
+    return url_for("plans.new", copy=request.args.get("copy"))
 
 
 def parse_or_show_editor(plan: SavedPlan) -> Plan:
