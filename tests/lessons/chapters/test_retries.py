@@ -139,3 +139,24 @@ def test_jitter_lowers_the_peak_with_every_delay_that_the_puzzle_offers():
 def test_the_opening_describes_an_outage_only_if_there_is_one(slug):
     assert play(slug, outage_ms=0).caption(1) == "Ada has placed an order, and the mail provider is up."
     assert play(slug, outage_ms=1).caption(1) == contents.scenario(slug).intro
+
+
+@pytest.mark.parametrize("slug", ["retries/crowd", "retries/tune"])
+@pytest.mark.parametrize("jitter", ["none", "full"])
+def test_the_lit_arrow_agrees_with_a_caption_that_sums_up_a_second(slug, jitter):
+    run = play(slug, jitter=jitter)
+    lit_by_caption = {
+        "The provider gets": {"send": "active"},
+        "The provider is down": {"send": "bad"},
+        "No retry is due": {"claim (no job)": "active"},
+    }
+    seen = set()
+
+    for step in run.end.steps(facts.PolledEmpty):
+        (opening,) = filter(run.caption(step.number).startswith, lit_by_caption)
+        wires = run.scenario.diagram(run.at(step.number)).wires
+        lit = {f"{wire.label} {wire.reply}".strip(): wire.tone for wire in wires if wire.tone != "plain" or wire.reply}
+        assert lit == lit_by_caption[opening], step.number
+        seen.add(opening)
+
+    assert seen >= {"The provider gets", "The provider is down"}
