@@ -64,6 +64,20 @@ def test_a_frame_that_also_holds_an_earlier_order_says_whose_transaction_it_is(a
     assert title("last") == afterward
 
 
+@pytest.mark.parametrize("outage", ["none", "brief", "endless"])
+def test_the_direct_publish_is_named_as_adas_once_both_checkouts_share_the_box(outage):
+    run = contents.scenario("outbox").play(outage=outage)
+    begin = run.end.latest(facts.TransactionBegun).number
+
+    def label(step):
+        wires = run.scenario.diagram(run.at(step)).wires
+        (publish,) = [wire for wire in wires if (wire.source, wire.target) == ("checkout", "jobs")]
+        return publish.label
+
+    assert {label(step) for step in range(1, begin)} == {"publish"}
+    assert {label(step) for step in range(begin, run.last + 1)} == {"Ada's publish"}
+
+
 @pytest.mark.parametrize(("path", "settings"), [("outbox", {"ada": "outbox"}), ("outbox/one-transaction", {})])
 def test_the_frame_around_the_first_order_names_no_customer(path, settings):
     run = contents.scenario(path).play(**settings)
