@@ -1,6 +1,7 @@
 """Fan-out: deliver one event to several subscribers.
 
-With one queue per subscriber, a slow or failing subscriber can't delay the others.
+With a queue each, subscribers fail and retry independently. A slow one still delays the
+others if their workers take turns in one thread, as they do in shop.py.
 """
 
 from .job_queue import Payload
