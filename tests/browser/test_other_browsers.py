@@ -325,7 +325,8 @@ def test_space_pauses_and_resumes_a_run_and_scrolls_once_it_has_ended(driver, se
     WebDriverWait(driver, TIMEOUT_MS / 1000).until(lambda _: driver.execute_script("return scrollY > 0"))
 
 
-def test_back_to_the_plan_editor_shows_the_saved_plan_or_the_unsaved_text(driver, monkeypatch):
+@pytest.mark.parametrize("is_evicted", [False, True], ids=["straight back", "evicted from the cache"])
+def test_back_to_the_plan_editor_shows_the_saved_plan_or_the_unsaved_text(driver, monkeypatch, is_evicted):
     from selenium.common import WebDriverException
     from selenium.webdriver import ActionChains, Keys
     from selenium.webdriver.support.wait import WebDriverWait
@@ -341,10 +342,28 @@ def test_back_to_the_plan_editor_shows_the_saved_plan_or_the_unsaved_text(driver
         driver.execute_script("arguments[0].focus(); arguments[0].setSelectionRange(2, 2)", find(driver, "#plan"))
         ActionChains(driver).send_keys(keys).perform()
 
+    def go_back():
+        # The back/forward cache holds only a few pages.
+        other_pages = ["glossary", "progress"] * 3 if is_evicted else []
+        for path in other_pages:
+            driver.get(f"{server.url}/{path}")
+        driver.execute_script("history.go(arguments[0])", -1 - len(other_pages))
+
     def present_and_go_back():
         find(driver, "[value=present]").click()
         find(driver, "#class-screen")
-        driver.execute_script("history.back()")
+        go_back()
+
+    def leave_and_go_back():
+        find(driver, ".kicker a").click()  # WebDriver agrees to leave.
+        find(driver, "#copy-redelivery")
+        go_back()
+
+    def save_from_elsewhere():
+        send = """const form = document.querySelector("#plan-form");
+          const body = new URLSearchParams({ action: "save", plan: "# Newer", version: form.version.value });
+          return fetch(form.getAttribute("action"), { method: "POST", body }).then((response) => response.ok);"""
+        assert driver.execute_script(send)
 
     key = "the-instructor-key-of-this-test"
     monkeypatch.setenv("QUEUE_LAB_INSTRUCTOR_KEY", key)
@@ -358,14 +377,25 @@ def test_back_to_the_plan_editor_shows_the_saved_plan_or_the_unsaved_text(driver
         wait_for_editor("# aMy class", "Saved")
 
         type_in_title("b")
-        present_and_go_back()
+        find(driver, "[value=save]").click()
         wait_for_editor("# baMy class", "Saved")
 
         type_in_title("c")
-        find(driver, ".kicker a").click()  # WebDriver agrees to leave.
-        find(driver, "#copy-redelivery")
-        driver.execute_script("history.back()")
-        wait_for_editor("# cbaMy class", "Unsaved changes")
+        present_and_go_back()
+        wait_for_editor("# cbaMy class", "Saved")
+
+        leave_and_go_back()
+        wait_for_editor("# cbaMy class", "Saved")
+        assert find(driver, "#plan").get_property("selectionStart") == len("# c")
+
+        type_in_title("d")
+        save_from_elsewhere()
+        leave_and_go_back()
+        wait_for_editor("# dcbaMy class", "Unsaved changes")
 
         find(driver, "[value=save]").click()
-        wait_for_editor("# cbaMy class", "Saved")
+        assert "changed in another window" in find(driver, "#save-problem").text
+        wait_for_editor("# dcbaMy class", "Unsaved changes")
+
+        find(driver, "[value=save]").click()
+        wait_for_editor("# dcbaMy class", "Saved")

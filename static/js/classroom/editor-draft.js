@@ -2,7 +2,7 @@
 //
 // The draft is part of the page's history entry, so it comes back with Back, with a reopened tab and after a crash.
 // Browsers can restore a form by themselves, but they put the old text next to the newest `version`, and saving that
-// would overwrite the newer plan without a warning. The text's autocomplete="off" stops them.
+// would overwrite the newer plan without a warning. The form's autocomplete="off" stops them.
 
 // Safari 16 refuses more than 100 changes to the history in 30 seconds.
 const STORE_DELAY_MS = 400;
@@ -49,3 +49,9 @@ export function restoreDraft() {
   // Delete has a form of its own, and it mustn't remove a newer version either.
   for (const field of document.getElementsByName("version")) field.value = version;
 }
+
+// WebKit resets a form with autocomplete="off" when Back brings its page out of the cache, so the default must be the
+// current text. Setting the default of unedited text would move the cursor.
+addEventListener("pagehide", () => {
+  if (text.value !== text.defaultValue) text.defaultValue = text.value;
+});
