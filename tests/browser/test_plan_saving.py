@@ -235,7 +235,7 @@ def test_back_restores_a_new_plan_that_the_server_refused(teach_page):
     expect_editor(page, draft, "Unsaved changes")
 
 
-def test_the_editor_accepts_no_keys_while_a_draft_is_about_to_replace_its_text(page):
+def test_the_text_is_hidden_while_a_draft_is_about_to_replace_it(page):
     draft = type_at_the_end(page, "A")
     leave(page)
 

@@ -12,7 +12,7 @@ const text = document.querySelector("#plan");
 let version = form.dataset.editedVersion;
 let timer = null;
 
-/** Store the text as the draft. `wasAsked` says that the browser is asking the author whether to leave the text. */
+/** Store the text as the draft. `wasAsked` says that the browser is asking the author whether to leave the page. */
 export function storeDraft({ wasAsked }) {
   cancelTimer();
   const planDraft = { text: text.value, version, wasAsked };

@@ -7,11 +7,11 @@ const previewPane = document.querySelector(".editor-preview");
 const syntaxHelp = previewPane.querySelector(".syntax");
 const key = `queue-lab:place:${form.getAttribute("action")}`;
 // On a slow connection, the author can start work before this script runs.
-let hasEnteredText = document.activeElement === text || text.value !== text.defaultValue;
+let hasStartedEditing = document.activeElement === text || text.value !== text.defaultValue;
 let hasRestoredCursor = false;
 
 /** Return whether the author has put the cursor somewhere in this plan. */
-export const hasCursor = () => hasEnteredText || hasRestoredCursor;
+export const hasCursor = () => hasStartedEditing || hasRestoredCursor;
 
 /** Remember the place for the next time that this tab opens the plan. */
 export function storePlace() {
@@ -40,18 +40,18 @@ function readStoredPlace() {
 /** Return to the stored place, unless the author has already chosen another one. */
 export async function restorePlace() {
   const place = readStoredPlace();
-  if (!place || hasEnteredText) return;
+  if (!place || hasStartedEditing) return;
   hasRestoredCursor = place.hasCursor;
   text.setSelectionRange(...place.selection);
   syntaxHelp.open = place.isHelpOpen;
   await document.fonts.ready; // Lines wrap differently in the fallback fonts.
-  if (hasEnteredText) return;
+  if (hasStartedEditing) return;
   text.scrollTop = place.textTop;
   previewPane.scrollTop = place.previewTop;
 }
 
 text.addEventListener("focus", () => {
-  hasEnteredText = true;
+  hasStartedEditing = true;
 });
 addEventListener("pagehide", () => {
   // Space scrolls read-only text, so a save stores the place before it locks the text.

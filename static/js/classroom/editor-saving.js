@@ -50,7 +50,7 @@ function markSaved() {
 const wasSavedWithMistakes = (problems) => problems[0].field.startsWith("line ");
 
 /**
- * Save the text, and ask for the action of the `submitter` button. On success, resolves to the response's JSON, and the
+ * Save the text, and run the `submitter` button's action. On success, resolves to the response's JSON, and the
  * caller must load the next page. Otherwise resolves to null, and the caller has nothing left to do.
  */
 export async function save(submitter) {

@@ -3,8 +3,8 @@
 import { openProjector } from "./projector-window.js";
 
 /**
- * Start a class. `request` resolves to the new room, or to null if it failed. Send it before calling this, because this
- * disables `button`, and a form leaves out a disabled button's value.
+ * Start a class. `request` resolves to the new room, or to null if it failed. Send the request first, because this
+ * function disables `button`, and a form leaves out a disabled button's value.
  */
 export async function startClass(button, request) {
   button.disabled = true;
