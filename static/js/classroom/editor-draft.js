@@ -2,7 +2,7 @@
 //
 // The draft is part of the page's history entry, so it comes back with Back, with a reopened tab and after a crash.
 // Browsers can restore a form by themselves, but they put the old text next to the newest `version`, and saving that
-// would overwrite the newer plan without a warning. The form's autocomplete="off" stops them.
+// would overwrite the newer plan without a warning. The editor stops them with autocomplete="off".
 
 // Safari 16 refuses more than 100 changes to the history in 30 seconds.
 const STORE_DELAY_MS = 400;
