@@ -399,3 +399,13 @@ def test_back_to_the_plan_editor_shows_the_saved_plan_or_the_unsaved_text(driver
 
         find(driver, "[value=save]").click()
         wait_for_editor("# dcbaMy class", "Saved")
+
+        # A key that is typed while a slow link loads comes after the last chance to warn the author.
+        type_in_title("")
+        type_late = """addEventListener("beforeunload", () => {
+          document.querySelector("#plan").focus();
+          document.execCommand("insertText", false, "e");
+        }, { once: true })"""
+        driver.execute_script(type_late)
+        leave_and_go_back()
+        wait_for_editor("# edcbaMy class", "Unsaved changes")

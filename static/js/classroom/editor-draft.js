@@ -50,8 +50,10 @@ export function restoreDraft() {
   for (const field of document.getElementsByName("version")) field.value = version;
 }
 
-// WebKit resets a form with autocomplete="off" when Back brings its page out of the cache, so the default must be the
-// current text. Setting the default of unedited text would move the cursor.
 addEventListener("pagehide", () => {
+  if (timer) storeDraft({ wasAsked: false }); // The author kept typing while the next page loaded.
+
+  // WebKit resets a form with autocomplete="off" when Back brings its page out of the cache, so the default must be the
+  // current text. Unedited text is left alone, because setting its default would move the cursor.
   if (text.value !== text.defaultValue) text.defaultValue = text.value;
 });
