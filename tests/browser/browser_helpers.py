@@ -183,3 +183,25 @@ def wait_for_scrolling(page: Page) -> None:
         }"""
     )
     expect(page.locator("#stage[aria-busy]")).to_have_count(0)
+
+
+def scroll_log_up(page: Page) -> None:
+    """Turn the wheel over the log, and wait until the log has stopped with its newest row out of view."""
+    log = page.locator(".panel-log").first
+    log.hover()
+    page.mouse.wheel(0, -100)
+    log.evaluate(
+        """async (log) => {
+          let before;
+          do {
+            before = log.scrollTop;
+            await new Promise((resolve) => setTimeout(resolve, 100));
+          } while (log.scrollTop !== before);
+        }"""
+    )
+    expect(log.locator("li").last).not_to_be_in_viewport(ratio=0.9)
+
+
+def expect_newest_log_row(page: Page) -> None:
+    """Wait until the log shows its newest row."""
+    expect(page.locator(".panel-log").first.locator("li").last).to_be_in_viewport(ratio=0.9)

@@ -325,6 +325,35 @@ def test_space_pauses_and_resumes_a_run_and_scrolls_once_it_has_ended(driver, se
     WebDriverWait(driver, TIMEOUT_MS / 1000).until(lambda _: driver.execute_script("return scrollY > 0"))
 
 
+@pytest.mark.parametrize(
+    ("url", "control"),
+    [
+        ("/retries?step=16", Stage.NEXT),
+        ("/retries?step=16", "#log li:nth-last-child(8) a"),
+        ("/teach/plans/30-minutes/present?screen=20&panel=log", "#next"),
+    ],
+    ids=["Next", "a row", "Next in Present"],
+)
+def test_another_step_brings_a_scrolled_log_back_to_its_newest_row(driver, server, url, control):
+    from selenium.webdriver.support.wait import WebDriverWait
+
+    def is_newest_row_in_view():
+        return driver.execute_script("""const log = document.querySelector(".panel-log");
+          const row = log.querySelector("li:last-child");
+          return row.getBoundingClientRect().bottom <= log.getBoundingClientRect().bottom + 1;""")
+
+    driver.set_window_size(1366, 800)
+    driver.get(f"{server.url}{url}")
+    step = find(driver, "[data-step]").get_attribute("data-step")
+    driver.execute_script("arguments[0].scrollBy(0, -200)", find(driver, ".panel-log"))
+    assert not is_newest_row_in_view()
+
+    find(driver, control).click()
+
+    find(driver, f"[data-step]:not([data-step='{step}'])")
+    WebDriverWait(driver, TIMEOUT_MS / 1000).until(lambda _: is_newest_row_in_view())
+
+
 @pytest.mark.parametrize("is_evicted", [False, True], ids=["straight back", "evicted from the cache"])
 def test_back_to_the_plan_editor_shows_the_saved_plan_or_the_unsaved_text(driver, monkeypatch, is_evicted):
     from selenium.common import WebDriverException

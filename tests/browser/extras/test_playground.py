@@ -3,7 +3,14 @@
 import re
 
 import pytest
-from browser_helpers import SIDEWAYS_TABLET, SMALL_PHONE, delayed_network, too_small
+from browser_helpers import (
+    SIDEWAYS_TABLET,
+    SMALL_PHONE,
+    delayed_network,
+    expect_newest_log_row,
+    scroll_log_up,
+    too_small,
+)
 from playwright.sync_api import expect
 from silent_streams import silent_streams, start_stream
 
@@ -137,3 +144,13 @@ def test_space_pauses_a_run_and_scrolls_once_the_form_has_replaced_it(open_page,
     position = page.evaluate("scrollY")
     page.keyboard.press("Space")
     page.wait_for_function("(position) => scrollY > position", arg=position)
+
+
+def test_a_step_brings_the_log_back_to_its_newest_row(open_page):
+    page = open_page("/playground?jobs=5&step=12")
+    scroll_log_up(page)
+
+    page.keyboard.press("ArrowRight")
+
+    expect(page.locator("#step-number")).to_have_text("13")
+    expect_newest_log_row(page)

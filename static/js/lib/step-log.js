@@ -1,0 +1,26 @@
+// Brings a step log back to its newest row after the reader has scrolled it. No script is needed to keep it there,
+// because the log is a reversed column (see .panel-log in stage.css).
+
+function scrollToEnd(log) {
+  log.scrollTop = 0; // A reversed column measures its position from the end.
+}
+
+const isShown = (log) => log.clientHeight > 0;
+
+// A hidden log can't be scrolled, and it gets its old position back when it reappears. So it's scrolled at that point.
+const hiddenLogs = new ResizeObserver((entries) => {
+  for (const { target: log } of entries) {
+    if (!isShown(log)) continue;
+    hiddenLogs.unobserve(log);
+    scrollToEnd(log);
+  }
+});
+
+/** Scroll each log, but not the page, to its newest row. A log that is hidden is scrolled as soon as it's shown. */
+export function revealNewestLogRows() {
+  hiddenLogs.disconnect(); // A log that was waiting may have been removed since.
+  for (const log of document.querySelectorAll(".panel-log")) {
+    if (isShown(log)) scrollToEnd(log);
+    else hiddenLogs.observe(log);
+  }
+}

@@ -1,0 +1,165 @@
+"""Whatever the reader does to a run brings a scrolled log back to its newest row, except Pause. Playback doesn't.
+
+The tests for a class's projector, the playground, Firefox and WebKit are with their other tests.
+"""
+
+import pytest
+from browser_helpers import (
+    PHONE,
+    PROJECTOR,
+    expect_newest_log_row,
+    run_code,
+    scroll_log_up,
+    wait_for_scrolling,
+    wait_for_stage,
+)
+from playwright.sync_api import expect
+
+FIRST_ROW_IN_VIEW = """(log) => {
+  const { top } = log.getBoundingClientRect();
+  return [...log.querySelectorAll("li")].findIndex((row) => row.getBoundingClientRect().top >= top);
+}"""
+
+
+def find_row_in_view(page):
+    log = page.get_by_test_id("panel")
+    return log.locator("li").nth(log.evaluate(FIRST_ROW_IN_VIEW))
+
+
+def expect_log_to_stay_on(page, row):
+    expect(row).to_be_in_viewport(ratio=0.9)
+    expect(page.get_by_test_id("log").locator("li").last).not_to_be_in_viewport()
+
+
+def answer_prediction(page):
+    page.locator(".scene.current [data-testid=question] button").first.click()
+    expect(page.locator(".scene.current [data-testid=feedback]")).to_be_visible()
+
+
+def go_to_step(page, number):
+    page.locator("#seek").fill(str(number))
+    wait_for_stage(page)
+    expect(page.locator("#step-number")).to_have_text(str(number))
+
+
+ACTIONS = {
+    "Next": lambda page: page.get_by_test_id("forward").click(),
+    "Previous": lambda page: page.get_by_test_id("back").click(),
+    "Play": lambda page: page.get_by_test_id("play").click(),
+    "an arrow key": lambda page: page.keyboard.press("ArrowLeft"),
+    "the slider": lambda page: go_to_step(page, 18),
+    "a link in the text": lambda page: page.get_by_role("link", name="the delay doubles").click(),
+    "an answer": answer_prediction,
+}
+
+
+@pytest.mark.parametrize("action", ACTIONS)
+def test_acting_on_a_chapters_run_brings_the_log_back(open_page, action):
+    page = open_page("/retries?step=16&pace=20")
+    scroll_log_up(page)
+
+    ACTIONS[action](page)
+
+    wait_for_stage(page)
+    expect(page.locator("#step-number")).not_to_have_text("16")
+    expect_newest_log_row(page)
+
+
+def test_bringing_the_log_back_does_not_scroll_the_page(open_page):
+    page = open_page("/retries?step=16", viewport=PHONE)
+    scroll_log_up(page)
+    page.get_by_test_id("panel").evaluate("(log) => scrollBy(0, log.getBoundingClientRect().top - innerHeight)")
+    wait_for_scrolling(page)
+    position = page.evaluate("scrollY")
+
+    page.keyboard.press("ArrowRight")
+
+    expect(page.locator("#step-number")).to_have_text("17")
+    wait_for_scrolling(page)
+    assert page.evaluate("scrollY") == position
+    expect(page.get_by_test_id("panel")).to_have_js_property("scrollTop", 0)
+
+
+@pytest.fixture
+def chapter(open_page):
+    return open_page("/redelivery?step=1&skip=1")
+
+
+@pytest.fixture
+def build_it(open_page):
+    """Open Build it on the last step of a run that failed its check."""
+    page = open_page("/build", reduced_motion="reduce")  # With reduced motion, the run doesn't start playing.
+    run_code(page)
+    expect_newest_log_row(page)
+    return page
+
+
+def play_and_scroll_log(page, first_step):
+    """Play the run from a step, scroll its log up, and return a row that is then in view."""
+    go_to_step(page, first_step)
+    page.get_by_test_id("play").click()
+    expect(page.get_by_test_id("play")).to_have_text("Pause")
+    scroll_log_up(page)
+    return find_row_in_view(page)
+
+
+@pytest.mark.parametrize("place", ["chapter", "build_it"])
+def test_playback_and_pause_leave_a_scrolled_log_alone(request, place):
+    page = request.getfixturevalue(place)
+    play = page.get_by_test_id("play")
+    step = page.locator("#step-number")
+    last_step = int(page.locator("#seek").get_attribute("max"))
+
+    row = play_and_scroll_log(page, 7)
+    expect(step).not_to_have_text(step.inner_text())
+    expect_log_to_stay_on(page, row)
+
+    play.click()
+    expect(play).to_have_text("Play")
+    wait_for_stage(page)
+    expect_log_to_stay_on(page, row)
+
+    row = play_and_scroll_log(page, last_step - 2)
+    expect(play).to_have_text("Play again")
+    wait_for_stage(page)
+    expect_log_to_stay_on(page, row)
+
+
+@pytest.mark.parametrize("action", ["Watch it", "check again"])
+def test_build_it_brings_back_a_log_that_was_behind_the_guide(build_it, action):
+    page = build_it
+    scroll_log_up(page)
+    page.get_by_role("button", name="Guide").click()
+
+    if action == "Watch it":
+        page.get_by_role("button", name="Watch it").click()
+    else:
+        run_code(page)
+
+    expect(page.get_by_test_id("panel")).to_be_visible()
+    expect_newest_log_row(page)
+
+
+def test_build_it_brings_back_a_log_that_was_behind_the_hint(build_it):
+    page = build_it
+    scroll_log_up(page)
+    page.locator("#show-hint").click()
+    expect(page.get_by_test_id("panel")).to_be_hidden()
+
+    page.get_by_test_id("back").click()
+    wait_for_stage(page)
+    page.locator("#show-hint").click()
+
+    expect_newest_log_row(page)
+
+
+def test_the_clicker_brings_back_a_slides_log_in_present(open_page):
+    page = open_page("/teach/plans/30-minutes/present?screen=20&panel=log", viewport=PROJECTOR)
+    caption = page.get_by_test_id("caption")
+    before = caption.inner_text()
+    scroll_log_up(page)
+
+    page.keyboard.press("PageDown")
+
+    expect(caption).not_to_have_text(before)
+    expect_newest_log_row(page)
