@@ -199,6 +199,7 @@ def test_signing_in_again_in_another_tab_leaves_the_refused_text_ready_to_save(p
     draft = type_at_the_end(page, "A")
     page.context.clear_cookies()
     press(page, "Save")
+    expect(page.get_by_role("alert")).to_contain_text("Sign in on the Teach page in another tab, then save again here.")
     other = page.context.new_page()
     other.goto("/teach")
     other.locator("#key").fill(KEY)
