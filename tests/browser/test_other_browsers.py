@@ -438,3 +438,27 @@ def test_back_to_the_plan_editor_shows_the_saved_plan_or_the_unsaved_text(driver
         driver.execute_script(type_late)
         leave_and_go_back()
         wait_for_editor("# edcbaMy class", "Unsaved changes")
+
+
+@pytest.mark.parametrize("driver", ["webkit"], indirect=True)  # Firefox loads this page again instead of caching it.
+def test_the_plan_editor_comes_out_of_the_cache_unlocked_if_the_author_left_during_a_save(driver, monkeypatch):
+    from selenium.webdriver import Keys
+
+    key = "the-instructor-key-of-this-test"
+    monkeypatch.setenv("QUEUE_LAB_INSTRUCTOR_KEY", key)
+    with Server() as server:
+        driver.get(f"{server.url}/teach/plans/new")
+        find(driver, "#key").send_keys(key, Keys.RETURN)
+        find(driver, "#plan").send_keys("A")
+        find(driver, "#plan-form[data-unsaved]")
+        driver.execute_script("window.fetch = () => new Promise(() => {})")  # The server never answers.
+        driver.execute_script("document.body.id = 'cached'")  # A page that loads again won't have this ID.
+        find(driver, "[value=save]").click()
+        find(driver, "#plan[readonly]")
+        find(driver, ".kicker a").click()  # WebDriver agrees to leave.
+        find(driver, "#copy-redelivery")
+
+        driver.execute_script("history.back()")
+
+        find(driver, "#cached #plan:not([readonly])")
+        assert find(driver, "#save-state").text == "Unsaved changes"

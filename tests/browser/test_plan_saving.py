@@ -370,3 +370,15 @@ def test_a_plan_with_mistakes_is_saved_but_starts_no_class_and_leaves_no_draft(t
     expect(page.locator("#preview")).to_contain_text("1 mistake")
     page.go_back()
     expect(page).to_have_url(re.compile("/teach$"))
+
+
+def test_starting_a_class_from_the_teach_page_shows_the_plans_mistakes(page):
+    name = page.url.split("/")[-1]
+    page.locator("#plan").fill("## A slide\n<b>")
+    press(page, "Save")
+    leave(page)
+
+    page.locator(f"#start-{name}").click()
+
+    expect(page.locator("#plan")).to_have_value("## A slide\n<b>")
+    expect(page.locator("#preview")).to_contain_text("1 mistake")
