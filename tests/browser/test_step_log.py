@@ -1,6 +1,6 @@
-"""Whatever the reader does to a run brings a scrolled log back to its newest row, except Pause. Playback doesn't.
+"""Every action on a run except Pause brings a scrolled log back to its newest row. Playback leaves the log alone.
 
-The tests for a class's projector, the playground, Firefox and WebKit are with their other tests.
+test_classroom.py, test_other_browsers.py and extras/test_playground.py have more tests of this rule.
 """
 
 import pytest
@@ -15,6 +15,7 @@ from browser_helpers import (
 )
 from playwright.sync_api import expect
 
+PLAYBACK_TIMEOUT_MS = 60_000
 FIRST_ROW_IN_VIEW = """(log) => {
   const { top } = log.getBoundingClientRect();
   return [...log.querySelectorAll("li")].findIndex((row) => row.getBoundingClientRect().top >= top);
@@ -100,6 +101,7 @@ def play_and_scroll_log(page, first_step):
     page.get_by_test_id("play").click()
     expect(page.get_by_test_id("play")).to_have_text("Pause")
     scroll_log_up(page)
+    expect(page.get_by_test_id("play")).to_have_text("Pause")  # If the run had ended, it would prove nothing.
     return find_row_in_view(page)
 
 
@@ -119,8 +121,8 @@ def test_playback_and_pause_leave_a_scrolled_log_alone(request, place):
     wait_for_stage(page)
     expect_log_to_stay_on(page, row)
 
-    row = play_and_scroll_log(page, last_step - 2)
-    expect(play).to_have_text("Play again")
+    row = play_and_scroll_log(page, last_step - 5)
+    expect(play).to_have_text("Play again", timeout=PLAYBACK_TIMEOUT_MS)
     wait_for_stage(page)
     expect_log_to_stay_on(page, row)
 

@@ -1,5 +1,5 @@
-// Brings a step log back to its newest row after the reader has scrolled it. No script is needed to keep it there,
-// because the log is a reversed column (see .panel-log in stage.css).
+// Brings a step log back to its newest row after the reader has scrolled it. Once there, the log follows new rows by
+// itself, because it is a reversed column (see .panel-log in stage.css).
 
 function scrollToEnd(log) {
   log.scrollTop = 0; // A reversed column measures its position from the end.
@@ -7,7 +7,7 @@ function scrollToEnd(log) {
 
 const isShown = (log) => log.clientHeight > 0;
 
-// A hidden log can't be scrolled, and it gets its old position back when it reappears. So it's scrolled at that point.
+// A hidden log can't be scrolled, and it gets its old position back when it reappears, so this scrolls it then.
 const hiddenLogs = new ResizeObserver((entries) => {
   for (const { target: log } of entries) {
     if (!isShown(log)) continue;
