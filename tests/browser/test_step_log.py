@@ -66,6 +66,18 @@ def test_acting_on_a_chapters_run_brings_the_log_back(open_page, action):
     expect_newest_log_row(page)
 
 
+def test_predict_brings_the_log_back(open_page):
+    page = open_page("/retries?pace=20")
+    play = page.get_by_test_id("play")
+    play.click()
+    expect(play).to_have_text("Predict")
+    scroll_log_up(page)
+
+    play.click()
+
+    expect_newest_log_row(page)
+
+
 def test_bringing_the_log_back_does_not_scroll_the_page(open_page):
     page = open_page("/retries?step=16", viewport=PHONE)
     scroll_log_up(page)
@@ -101,7 +113,7 @@ def play_and_scroll_log(page, first_step):
     page.get_by_test_id("play").click()
     expect(page.get_by_test_id("play")).to_have_text("Pause")
     scroll_log_up(page)
-    expect(page.get_by_test_id("play")).to_have_text("Pause")  # If the run had ended, it would prove nothing.
+    expect(page.get_by_test_id("play")).to_have_text("Pause")  # If the run had ended, the test would prove nothing.
     return find_row_in_view(page)
 
 
@@ -124,6 +136,21 @@ def test_playback_and_pause_leave_a_scrolled_log_alone(request, place):
     row = play_and_scroll_log(page, last_step - 5)
     expect(play).to_have_text("Play again", timeout=PLAYBACK_TIMEOUT_MS)
     wait_for_stage(page)
+    expect_log_to_stay_on(page, row)
+
+
+def test_pause_keeps_the_log_on_a_phones_screen(open_page):
+    page = open_page("/retries?step=12&skip=1&play=1&pace=5000", viewport=PHONE)
+    play = page.get_by_test_id("play")
+    play.evaluate("(button) => button.scrollIntoView({ block: 'center' })")
+    wait_for_scrolling(page)
+    scroll_log_up(page)
+    row = find_row_in_view(page)
+
+    play.click()
+
+    expect(play).to_have_text("Play")
+    wait_for_scrolling(page)
     expect_log_to_stay_on(page, row)
 
 

@@ -7,7 +7,7 @@ function scrollToEnd(log) {
 
 const isShown = (log) => log.clientHeight > 0;
 
-// A hidden log can't be scrolled, and it gets its old position back when it reappears, so this scrolls it then.
+// A hidden log can't be scrolled, and it reappears at its old position. This observer scrolls it once it is shown.
 const hiddenLogs = new ResizeObserver((entries) => {
   for (const { target: log } of entries) {
     if (!isShown(log)) continue;

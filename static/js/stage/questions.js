@@ -1,6 +1,7 @@
 // A scene's question. An answer plays the run, and the verdict appears once that run has stopped.
 
 import { announce } from "../lib/announcer.js";
+import { revealNewestLogRows } from "../lib/step-log.js";
 import { currentScene, slot, textOf, wantedScene } from "./current-scene.js";
 import { holdPlace, scrollToRun } from "./hold-still.js";
 import { go, isInView, isPlaying, LAST_FRAME_MS, sideBySide, withPace } from "./navigation.js";
@@ -21,6 +22,7 @@ export function revealQuestion() {
 document.addEventListener("click", (event) => {
   if (!event.target.closest("a[data-question]")) return;
   event.preventDefault();
+  revealNewestLogRows();
   revealQuestion().focus({ preventScroll: true });
 });
 
