@@ -267,6 +267,33 @@ def test_presenter_jumps_between_slides_and_the_clicker_works_afterward(driver, 
     find(driver, "#class-screen[data-slide='5']")
 
 
+def test_space_is_next_after_a_click_but_presses_a_control_that_tab_has_reached(driver, server):
+    from selenium.webdriver import ActionChains, Keys
+
+    def press(*keys):
+        ActionChains(driver).send_keys(*keys).perform()
+
+    driver.get(f"{server.url}/teach/plans/30-minutes/present?screen=20&panel=code")
+    find(driver, ".panel-code").click()
+    press(Keys.SPACE)
+    find(driver, "#back[href*='screen=20']")
+
+    find(driver, "#full-screen").click()
+    find(driver, ":fullscreen")
+    press("w")
+    find(driver, "#detour iframe:not(.loading)")
+    find(driver, "#end-detour").click()
+    press(Keys.SPACE)
+    find(driver, ":fullscreen #back[href*='screen=21']")
+
+    for _ in range(2):  # Two clicks leave the switch on and focused.
+        find(driver, "#single-keys").click()
+    press(Keys.TAB)
+    ActionChains(driver).key_down(Keys.SHIFT).send_keys(Keys.TAB).key_up(Keys.SHIFT).perform()
+    press(Keys.SPACE)
+    find(driver, "#single-keys:not(:checked)")
+
+
 def test_narrow_window_keeps_a_by_hand_run_in_its_scene(driver, server):
     from selenium.webdriver import ActionChains, Keys
 

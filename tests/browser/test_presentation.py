@@ -108,6 +108,104 @@ def test_every_clicker_key_works_after_the_list_closes(open_page, keys):
         expect_screen(page, number)
 
 
+@pytest.mark.parametrize("control", ["#full-screen", ".panel-code"])
+def test_every_clicker_key_takes_the_focus_from_a_clicked_control(open_page, control):
+    for key, move in CLICKER_MOVES.items():
+        page = open_page(f"{BACKOFF_RUN}&panel=code")
+        page.locator(control).click()
+        press(page, key)
+        expect_screen(page, 20 + move)
+        expect(page.locator(control)).not_to_be_focused()
+
+
+def test_space_is_next_after_a_click_on_the_single_keys_label_only_if_shortcuts_are_on(open_page):
+    page = open_page(FIRST_RUN)
+    label = page.get_by_text("Single-key shortcuts")
+    label.click()
+    press(page, "Space")
+    expect(page.locator("#single-keys")).to_be_checked()
+
+    label.click()
+    label.click()
+    press(page, "Space")
+
+    expect_screen(page, 4)
+    expect(page.locator("#single-keys")).to_be_checked()
+
+
+def test_a_clicked_button_gives_up_space_after_what_if_has_focused_it_again(open_page):
+    page = open_page(FIRST_RUN)
+    page.locator("#full-screen").click()
+    run = take_over_run(page)
+    press(page, "Tab", "PageDown")  # Keys that are pressed elsewhere mustn't make the page forget the click.
+    expect(run.locator("#step-number")).not_to_have_text("1")
+    page.get_by_role("button", name="Back to the slide").click()
+    expect(page.locator("#full-screen")).to_be_focused()
+
+    press(page, "Space")
+
+    expect_screen(page, 4)
+    assert page.evaluate("document.fullscreenElement !== null")
+
+
+def test_space_steps_through_what_if_after_a_click_on_a_pane_or_a_menu(open_page):
+    page = open_page(BACKOFF_RUN)
+    run = take_over_run(page)
+    press(page, "c")
+    step = int(run.locator("#step-number").inner_text())
+
+    for control in (".panel-code", "#other-runs"):
+        run.locator(control).click()
+        press(page, "Space")
+        step += 1
+        expect(run.locator("#step-number")).to_have_text(str(step))
+
+
+def test_a_clicked_button_takes_space_once_tab_has_reached_it(open_page):
+    page = open_page(FIRST_RUN)
+    page.locator("#full-screen").click()
+    page.wait_for_function("() => document.fullscreenElement")
+    page.locator("#next").focus()
+
+    press(page, "Tab", "Space")
+
+    page.wait_for_function("() => !document.fullscreenElement")
+    expect_screen(page, 3)
+
+
+def test_a_clicked_pane_scrolls_once_tab_has_reached_it(open_page):
+    page = open_page(f"{BACKOFF_RUN}&panel=log")
+    log = page.locator(".panel-log")
+    log.click()
+
+    press(page, "Shift+Tab", "Tab", "ArrowUp")
+
+    expect(log).not_to_have_js_property("scrollTop", 0)
+    expect_screen(page, 20)
+
+
+def test_a_clicked_button_takes_space_once_tab_has_reached_it_from_the_what_if_frame(open_page):
+    page = open_page(FIRST_RUN)
+    button = page.get_by_role("button", name="Back to the slide")
+    take_over_run(page)
+    button.click()
+    take_over_run(page).locator("#other-runs").press("Tab")
+    expect(button).to_be_focused()
+
+    press(page, "Space")
+
+    expect(page.locator("#detour")).to_be_hidden()
+
+
+def test_a_slide_that_was_clicked_earlier_keeps_the_lists_keys(open_page):
+    page = open_page(FIRST_RUN)
+    jump(page, "Ada places an order")
+
+    press(page, "g", "ArrowDown", "Space")
+
+    expect_screen(page, 3)
+
+
 def test_letters_other_than_g_do_nothing_while_the_list_is_open(open_page):
     page = open_page(FIRST_RUN)
     press(page, "g")

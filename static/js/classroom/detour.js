@@ -3,6 +3,7 @@
 // The run's presenter view covers the slide in a frame, because loading it as a page would leave full screen. The server
 // knows nothing of the detour, so the class keeps its place and its votes.
 
+import { watchForTab } from "../lib/shortcuts.js";
 import { showStatus } from "../lib/status.js";
 import { listenForKeys } from "./keys.js";
 
@@ -79,6 +80,7 @@ function setUpFrame() {
     if (page.querySelector("#step-forward:not([aria-disabled]), #stage[data-session]")) watchedRun = identifyRun(page);
   });
   listenForKeys(page, handleShortcut);
+  watchForTab(page); // Tab can lead out of the frame, to a control on this page.
   keepKeysForClicker(page);
   page.addEventListener("click", openComparedRun);
   page.addEventListener("click", resetToSlide, { capture: true });
@@ -89,6 +91,7 @@ function setUpFrame() {
 }
 
 // Controls use Space or the arrows while they have the focus, and a click mustn't stop the clicker.
+// This goes further than shortcuts.js: it covers sliders and selects, and a clicked pane never shows a focus ring.
 function keepKeysForClicker(page) {
   page.addEventListener("pointerup", () => {
     if (page.activeElement.matches("button, summary, [type=range], [tabindex='0']")) page.activeElement.blur();

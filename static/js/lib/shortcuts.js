@@ -29,14 +29,23 @@ const PRESSED_BY_SPACE = "button, summary, [type=checkbox]";
 const KEY = "queue-lab:single-keys";
 const checkbox = document.getElementById("single-keys");
 
+// The elements that have been clicked. An element is removed when Tab reaches or leaves it, or the clicker blurs it.
+// Remembering only the last click isn't enough, because closing "What if?" or a menu focuses an earlier control again.
+const clickedElements = new WeakSet();
+let isTabbing = false; // from a press of Tab until the next key or click
+
 /** Return the shortcut that a keydown event stands for, such as "next", or undefined if the browser should handle it. */
 export function readShortcut(event) {
+  const focused = event.target.ownerDocument.activeElement; // An earlier listener may have blurred the target.
+  return needsKey(focused, readKey(event)) ? undefined : lookUpShortcut(event);
+}
+
+/** Return the shortcut that a keydown event stands for, whatever has the focus. */
+function lookUpShortcut(event) {
   if (event.altKey || event.ctrlKey || event.metaKey) return undefined;
   const key = readKey(event);
   const isSwitchedOff = key.length === 1 && checkbox && !checkbox.checked;
-  const focused = event.target.ownerDocument.activeElement; // An earlier listener may have blurred the target.
-  if (isSwitchedOff || needsKey(focused, key)) return undefined;
-  return SHORTCUTS[key];
+  return isSwitchedOff ? undefined : SHORTCUTS[key];
 }
 
 function readKey({ key, code }) {
@@ -63,6 +72,36 @@ const isPane = (element) => !element.matches("body, main") && /auto|scroll/.test
 const scrollsDown = (element) => isPane(element) && element.scrollHeight > element.clientHeight;
 const scrollsSideways = (element) => isPane(element) && element.scrollWidth > element.clientWidth;
 
+function noteClick(event) {
+  // A click can focus any ancestor of its target, such as a button or a pane, or else the checkbox of a label.
+  for (const element of event.composedPath()) clickedElements.add(element.control ?? element);
+}
+
+/** Watch a document for Tab. A control that Tab reaches or leaves keeps its keys, even if it was clicked earlier. */
+export function watchForTab(page) {
+  function noteKey({ key, code, target }) {
+    isTabbing = key === "Tab" || code === "Tab"; // In WebKitGTK, the key of Shift+Tab is "Unidentified".
+    if (isTabbing) clickedElements.delete(target);
+  }
+  page.addEventListener("keydown", noteKey, { capture: true });
+  page.addEventListener("pointerdown", () => {
+    isTabbing = false;
+  });
+}
+
+function noteFocus({ target }) {
+  if (isTabbing) clickedElements.delete(target);
+}
+
+/** Take the focus from a clicked control at a key for Next or Back, so that a click doesn't stop the clicker. */
+function leaveClickedControl(event) {
+  const control = event.target;
+  if (!clickedElements.has(control) || control.matches(`${FIELDS}, [type=range]`)) return;
+  if (!["next", "back"].includes(lookUpShortcut(event))) return;
+  clickedElements.delete(control);
+  control.blur();
+}
+
 function showSetting() {
   try {
     checkbox.checked = localStorage.getItem(KEY) !== "off";
@@ -75,4 +114,10 @@ if (checkbox) {
   showSetting();
   addEventListener("storage", showSetting);
   checkbox.addEventListener("change", () => localStorage.setItem(KEY, checkbox.checked ? "on" : "off"));
+
+  document.addEventListener("pointerdown", noteClick);
+  watchForTab(document);
+  document.addEventListener("focusin", noteFocus);
+  // A key reaches the body before it reaches the listeners that read shortcuts, which are on the document or the window.
+  document.body.addEventListener("keydown", leaveClickedControl);
 }
