@@ -139,6 +139,17 @@ def test_playback_and_pause_leave_a_scrolled_log_alone(request, place):
     expect_log_to_stay_on(page, row)
 
 
+def test_pause_by_space_leaves_a_scrolled_log_alone(chapter):
+    page = chapter
+    row = play_and_scroll_log(page, 7)
+
+    page.keyboard.press("Space")
+
+    expect(page.get_by_test_id("play")).to_have_text("Play")
+    wait_for_stage(page)
+    expect_log_to_stay_on(page, row)
+
+
 def test_pause_keeps_the_log_on_a_phones_screen(open_page):
     page = open_page("/retries?step=12&skip=1&play=1&pace=5000", viewport=PHONE)
     play = page.get_by_test_id("play")
