@@ -294,6 +294,19 @@ def test_space_is_next_after_a_click_but_presses_a_control_that_tab_has_reached(
     find(driver, "#single-keys:not(:checked)")
 
 
+def test_space_is_next_after_a_click_in_a_menu_that_the_keyboard_opened(driver, server):
+    from selenium.webdriver import ActionChains, Keys
+
+    driver.get(f"{server.url}/retries?view=present&step=3")
+    find(driver, ".playback summary").send_keys(Keys.RETURN)
+    find(driver, ".segments a[href*='pace=500']").click()
+    find(driver, "#stage:not([aria-busy]) [data-url*='pace=500']")
+
+    ActionChains(driver).send_keys(Keys.SPACE).perform()
+
+    find(driver, Stage.at_step(4))
+
+
 def test_narrow_window_keeps_a_by_hand_run_in_its_scene(driver, server):
     from selenium.webdriver import ActionChains, Keys
 

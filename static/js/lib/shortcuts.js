@@ -29,7 +29,7 @@ const PRESSED_BY_SPACE = "button, summary, [type=checkbox]";
 const KEY = "queue-lab:single-keys";
 const checkbox = document.getElementById("single-keys");
 
-// The elements that have been clicked. An element is removed when Tab reaches or leaves it, or the clicker blurs it.
+// The elements that have been clicked. An element is removed when Tab reaches or leaves it, or Next or Back blurs it.
 // Remembering only the last click isn't enough, because closing "What if?" or a menu focuses an earlier control again.
 const clickedElements = new WeakSet();
 let isTabbing = false; // from a press of Tab until the next key or click
@@ -75,9 +75,12 @@ const scrollsSideways = (element) => isPane(element) && element.scrollWidth > el
 function noteClick(event) {
   // A click can focus any ancestor of its target, such as a button or a pane, or else the checkbox of a label.
   for (const element of event.composedPath()) clickedElements.add(element.control ?? element);
+  // A click on a menu's item closes the menu, and its button can then get the focus.
+  const menuButton = event.target.closest(".menu")?.querySelector("summary");
+  if (menuButton) clickedElements.add(menuButton);
 }
 
-/** Watch a document for Tab. A control that Tab reaches or leaves keeps its keys, even if it was clicked earlier. */
+/** Watch a document for Tab. A control no longer counts as clicked once Tab has reached it or left it. */
 export function watchForTab(page) {
   function noteKey({ key, code, target }) {
     isTabbing = key === "Tab" || code === "Tab"; // In WebKitGTK, the key of Shift+Tab is "Unidentified".
