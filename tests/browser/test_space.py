@@ -301,11 +301,18 @@ def test_space_steps_forward_in_the_presenter_view_and_in_an_embed(open_page, vi
     page = open_page(f"/redelivery?view={view}&{SLOW}")
     play(page)
     pause(page)
+    wait_for_scrolling(page)
+    position = page.evaluate("scrollY")
     step = int(page.locator("#step-number").inner_text())
 
-    expect_space_to_set_label(page, "Play")
+    page.keyboard.press("Space")
 
     expect(page.locator("#step-number")).to_have_text(str(step + 1))
+    expect(play_button(page)).to_have_text("Play")
+    wait_for_scrolling(page)
+    assert page.evaluate("scrollY") == position
+    # A clicked control gives up the focus only in the presenter view.
+    expect(page.locator("#play:focus")).to_have_count(1 if view == "embed" else 0)
 
 
 def test_space_types_in_build_its_editor_and_pauses_only_a_run_that_is_showing(open_page):
