@@ -97,6 +97,24 @@ def test_learner_steps_crashes_answers_and_solves_an_exercise(driver, server):
     wait.until(lambda _: driver.execute_script("return document.querySelector('textarea').value") == starter)
 
 
+def test_other_windows_and_cached_pages_follow_the_theme_switch(driver, server):
+    driver.get(f"{server.url}/glossary")
+    find(driver, 'header.site a[href="/"]').click()
+    find(driver, "[data-testid=demo-crash]")
+    first_window = driver.current_window_handle
+    driver.switch_to.new_window("window")
+    driver.get(f"{server.url}/glossary")
+
+    find(driver, "#theme").click()
+
+    theme = find(driver, "html").get_attribute("data-theme")
+    driver.switch_to.window(first_window)
+    find(driver, f"[data-theme={theme}]")
+
+    driver.execute_script("history.back()")
+    find(driver, f"[data-theme={theme}]:not(:has([data-testid=demo-crash]))")
+
+
 def test_back_and_reload_return_to_the_readers_place_in_a_narrow_window(driver, server):
     from selenium.webdriver.support.wait import WebDriverWait
 
