@@ -111,8 +111,8 @@ def test_other_windows_and_cached_pages_follow_the_theme_switch(driver, server):
     driver.switch_to.window(first_window)
     find(driver, f"[data-theme={theme}]")
 
-    driver.execute_script("history.back()")
-    find(driver, f"[data-theme={theme}]:not(:has([data-testid=demo-crash]))")
+    driver.execute_script("history.back()")  # The glossary comes out of the back/forward cache.
+    find(driver, f"[data-theme={theme}] #lease")
 
 
 def test_back_and_reload_return_to_the_readers_place_in_a_narrow_window(driver, server):

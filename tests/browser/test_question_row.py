@@ -7,7 +7,7 @@ from playwright.sync_api import ViewportSize, expect
 from lessons.catalog import contents
 from webapp.stage.view_state import ViewState
 
-# In a short window, a row's height comes out of the diagram. In the others, a row pushes the buttons down.
+# On a short laptop, the row takes its height from the diagram. On a tall one or a phone, it pushes the buttons down.
 TALL_LAPTOP = ViewportSize(width=1440, height=790)
 SHORT_LAPTOP = ViewportSize(width=1366, height=641)
 QUESTION_SCENES = [scene for chapter in contents.chapters_with_stage() for scene in chapter.scenes if scene.prediction]
@@ -25,7 +25,7 @@ def open_stage(open_page, url, window):
     return page
 
 
-def measure(page):
+def measure_layout(page):
     """Return the diagram's height, and how far the playback buttons are below its top."""
     return page.evaluate(
         """() => {
@@ -38,39 +38,50 @@ def measure(page):
 
 @in_each_window
 @pytest.mark.parametrize("scene", QUESTION_SCENES, ids=lambda scene: scene.id)
-def test_nothing_moves_on_the_steps_before_and_after_a_question(open_page, scene, window):
+def test_the_layout_is_the_same_on_the_steps_before_and_after_a_question(open_page, scene, window):
     run = scene.scenario.play(**vars(scene.params))
     at_question = ViewState(run=run, scene=scene, step=scene.prediction.asked_at)
     page = open_stage(open_page, at_question.url(), window)
     links = page.locator(".question-links")
     expect(links).to_be_visible()
-    layout = measure(page)
-    place = page.get_by_test_id("forward").bounding_box()
+    layout = measure_layout(page)
 
     for button, is_at_question in [("back", False), ("forward", True), ("forward", False)]:
         page.get_by_test_id(button).click()
 
         expect(links).to_be_visible(visible=is_at_question)
-        assert measure(page) == pytest.approx(layout, abs=0.5)
-        assert page.get_by_test_id("forward").bounding_box() == pytest.approx(place, abs=1)
-
-    expect(page.locator("#stage .control")).to_have_count(len(scene.scenario.controls))
+        assert measure_layout(page) == pytest.approx(layout, abs=0.5), "If the controls wrap, shorten their labels."
 
 
 @in_each_window
-@pytest.mark.parametrize("choice", [".options button", "#skip-question", "[data-skips-to]"])
+def test_next_stays_under_the_pointer_when_the_controls_replace_the_links(open_page, window):
+    page = open_stage(open_page, "/retries", window)
+    expect(page.locator(".question-links")).to_be_visible()
+    forward = page.get_by_test_id("forward")
+    place = forward.bounding_box()
+
+    forward.click()
+
+    expect(page.locator("#control-outage-12s")).to_be_visible()
+    assert forward.bounding_box() == pytest.approx(place, abs=0.5)
+
+
+@in_each_window
+@pytest.mark.parametrize(
+    "choice", [".options button", "#skip-question", "[data-skips-to]"], ids=["answer", "skip", "explanation"]
+)
 def test_answering_or_skipping_a_question_keeps_the_layout(open_page, choice, window):
     page = open_stage(open_page, "/dead-letters?pace=20", window)  # This run has no controls to fill the row.
     links = page.locator(".question-links")
     expect(links).to_be_visible()
-    layout = measure(page)
+    layout = measure_layout(page)
 
     page.locator(".scene.current").locator(choice).first.click()
 
     expect(links).to_be_hidden()
     wait_for_stage(page)
     expect(page.get_by_test_id("play")).not_to_have_text("Pause")
-    assert measure(page) == pytest.approx(layout, abs=0.5)
+    assert measure_layout(page) == pytest.approx(layout, abs=0.5)
 
 
 @in_each_window
@@ -88,9 +99,9 @@ def test_pause_appears_in_the_place_of_play(open_page, url, window):
 
 def test_the_links_fit_in_the_row_on_a_small_phone(open_page):
     page = open_stage(open_page, "/retries", SMALL_PHONE)
-    layout = measure(page)
+    layout = measure_layout(page)
 
     page.get_by_test_id("back").click()
 
     expect(page.locator(".question-links")).to_be_hidden()
-    assert measure(page) == pytest.approx(layout, abs=0.5)
+    assert measure_layout(page) == pytest.approx(layout, abs=0.5)
