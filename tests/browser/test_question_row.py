@@ -50,7 +50,9 @@ def test_the_layout_is_the_same_on_the_steps_before_and_after_a_question(open_pa
         page.get_by_test_id(button).click()
 
         expect(links).to_be_visible(visible=is_at_question)
-        assert measure_layout(page) == pytest.approx(layout, abs=0.5), "If the controls wrap, shorten their labels."
+        assert measure_layout(page) == pytest.approx(layout, abs=0.5), (
+            "The buttons moved or the diagram changed size. If the controls wrap, shorten their labels."
+        )
 
 
 @in_each_window
