@@ -48,4 +48,4 @@ def test_the_development_server_checks_the_products(monkeypatch):
     monkeypatch.setattr("lessons.catalog.queue_products.products", lambda: [product])
 
     with pytest.raises(ContentError, match="leese"):
-        cli.check_content()
+        cli.serve.check_content()
