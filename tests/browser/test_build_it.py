@@ -193,6 +193,23 @@ def test_reader_answers_reviews_on_a_phone_and_fixes_one_without_touching_their_
     assert worker in page.workers
 
 
+def test_a_review_without_a_bug_can_be_completed_after_a_wrong_answer(open_page):
+    page = open_page("/build?review=5")
+    page.locator("label.added").first.click()
+    page.keyboard.press("Enter")
+    expect(page.locator("#explanation")).to_contain_text("open the change in the editor and pass the check")
+    expect(page.locator("#result")).to_be_visible(timeout=PYTHON_TIMEOUT_MS)
+    expect(page.locator(".chip.passed")).to_have_count(0)
+
+    page.get_by_role("button", name="Try it in the editor").click()
+    with page.expect_response("**/progress/solved/review-5", timeout=PYTHON_TIMEOUT_MS):
+        page.locator("[data-run]").click()
+
+    page.reload()
+    expect(page.locator(".chip.passed")).to_have_text(re.compile("5"))
+    expect(page.locator("#explanation")).not_to_contain_text("To complete this review")
+
+
 def test_a_reviews_lines_are_large_enough_to_pick_with_a_mouse(open_page):
     page = open_page("/practice")
     page.context.add_init_script("Object.defineProperty(navigator, 'connection', { value: { saveData: true } })")

@@ -1,11 +1,12 @@
 """The things a learner can complete."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from lessons.authoring.predictions import Prediction
 from lessons.build_it.reviews import REVIEWS
 from lessons.build_it.rounds import ROUNDS
 from lessons.catalog import contents, exercises
+from webapp.learners.models import SavedPrediction
 
 
 def chapter_titles() -> dict[str, str]:
@@ -30,6 +31,15 @@ def exercise_path(slug: str) -> str:
     paths = {round.slug: f"/build?round={round.number}" for round in ROUNDS}
     paths |= {review.slug: f"/build?review={review.number}" for review in REVIEWS}
     return paths.get(slug, f"/practice/{slug}")
+
+
+def solved_reviews(saved: Mapping[str, SavedPrediction]) -> dict[str, str]:
+    """Return the time of each review's first answer that is right, by slug, whatever its verdict was when saved."""
+    return {
+        review.slug: first.at
+        for review in REVIEWS
+        if (first := saved.get(review.question_name)) and review.answers.get(first.answer)
+    }
 
 
 def goal_titles(slug: str | None = None) -> dict[str, str]:

@@ -87,13 +87,14 @@ def summarize(progress: Progress) -> ProgressSummary:
     """Combine stored progress with the current lesson content."""
     chapters = [_summarize_chapter(progress, slug, title) for slug, title in curriculum.chapter_titles().items()]
     exercise_titles = curriculum.exercise_titles()
+    solved = progress.exercises | curriculum.solved_reviews(progress.predictions)
     place = nearest_existing(progress.place) if progress.place else None
     place_title = describe_place(place) if place else None
     finished_attempts = [attempt for attempt in progress.attempts if attempt.first_unanswered is None]
     return ProgressSummary(
         chapters=[chapter for chapter in chapters if chapter.number],
         read={chapter.slug: chapter.read_at for chapter in chapters if chapter.read_at},
-        solved={slug: progress.exercises[slug] for slug in exercise_titles if slug in progress.exercises},
+        solved={slug: solved[slug] for slug in exercise_titles if slug in solved},
         exercise_titles=exercise_titles,
         exercise_paths={slug: curriculum.exercise_path(slug) for slug in exercise_titles},
         goals_reached=sum(len(chapter.goals) for chapter in chapters),

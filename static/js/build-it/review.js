@@ -4,7 +4,7 @@ import { announce } from "../lib/announcer.js";
 import { setUpChecker } from "./checker.js";
 import { byId } from "./panels.js";
 
-/** Set up a review's page. `onSolved` is called when a fix for the bug passes. */
+/** Set up a review's page. `onSolved` is called when the code in the editor passes. */
 export function setUpReview(page, signal, onSolved) {
   const form = byId("review");
   const source = page.querySelector("[data-area]").defaultValue;
@@ -17,7 +17,7 @@ export function setUpReview(page, signal, onSolved) {
     resetMessage: "Restored the code under review.",
     onReport({ status, marks }) {
       if (page.dataset.phase === "answered") markDiff(marks);
-      else if (status === "passed" && hasBug) onSolved();
+      else if (status === "passed") onSolved();
     },
   });
 

@@ -74,7 +74,7 @@ def test_review_gets_its_verdict(review, render_every_step, snapshot):
 
 
 @each_review
-def test_lines_that_the_fix_changes_are_accepted_and_others_are_not(review):
+def test_lines_that_the_fix_changes_are_marked_and_few_others_are(review):
     choices = {line.number for hunk in review.hunks for line in hunk if line.sign != "-"}
     assert set(review.bug_lines) <= choices
     added = [line for line in review.lines if line.sign == "+" and line.text]
@@ -86,6 +86,24 @@ def test_lines_that_the_fix_changes_are_accepted_and_others_are_not(review):
         before, _ = review.after.split(bug.old)
         first = before.count("\n") + 1
         assert set(range(first, first + bug.old.count("\n") + 1)) <= set(review.bug_lines)
+
+
+@pytest.mark.parametrize(
+    ("number", "accepted"),
+    [
+        (1, [40]),
+        (2, [17, 18, 19, 20]),
+        (3, [5]),
+        (4, [1, 2, 3, 4, 5, 6, 40, 41, 42, 43, 44, 45]),
+        (5, ["approve"]),
+        (6, [9, 10, 11]),
+        (7, [45, 46, 47, 48, 49, 50]),
+    ],
+)
+def test_any_line_of_the_faulty_statement_is_accepted_and_no_other(number, accepted):
+    answers = REVIEWS[number - 1].answers
+
+    assert [answer for answer, is_right in answers.items() if is_right] == [str(line) for line in accepted]
 
 
 @pytest.mark.slow
