@@ -1,7 +1,5 @@
 """The class report: time spent, poll results and activity counts for each plan item. It identifies nobody."""
 
-import csv
-import io
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
@@ -13,6 +11,7 @@ from webapp.classroom.repository import activities, polls, rooms
 from webapp.classroom.repository.activities import ActivityCounts
 from webapp.classroom.repository.rooms import Room
 from webapp.db import Connection
+from webapp.util import spreadsheet
 
 ITEM_COLUMNS = ("item", "title", "url", "minutes")
 POLL_COLUMNS = ("question", "option", "option text", "correct", "first vote", "second vote", "changed to")
@@ -45,17 +44,16 @@ def build_report(connection: Connection, room: Room, now: int) -> list[ItemRepor
     return reports
 
 
-def to_csv(reports: Iterable[ItemReport]) -> str:
+def to_csv(reports: Iterable[ItemReport]) -> bytes:
     """Return the report as CSV, with one row per poll option and one row for each item without a poll."""
-    output = io.StringIO()
-    writer = csv.writer(output)
-    writer.writerow(CSV_COLUMNS)
+    rows: list[Iterable[str | int]] = [CSV_COLUMNS]
     for report in reports:
-        item_cells = [report.number, report.item.title, report.item.url_at(report.item.first_step), report.minutes]
+        url = report.item.url_at(report.item.first_step)
+        item_cells: list[str | int] = [report.number, report.item.title, url, report.minutes]
         activity_cells = _activity_cells(report.item, report.activity)
         for poll_cells in _poll_rows(report.poll):
-            writer.writerow(map(_escape_formula, [*item_cells, *poll_cells, *activity_cells]))
-    return output.getvalue()
+            rows.append([*item_cells, *poll_cells, *activity_cells])
+    return spreadsheet.to_csv(rows)
 
 
 def _activity_cells(item: PlanItem, counts: ActivityCounts | None) -> list[str | int]:
@@ -77,8 +75,3 @@ def _poll_rows(poll: PollResults | None) -> Iterator[list[str | int]]:
         ]
         correct = "yes" if option.correct else ""
         yield [question, option.letter, option.text, correct, option.counts[0], second, ", ".join(changes)]
-
-
-def _escape_formula(cell: object) -> object:
-    """Keep a spreadsheet from evaluating text from a plan as a formula."""
-    return f"'{cell}" if str(cell).lstrip().startswith(("=", "+", "-", "@")) else cell

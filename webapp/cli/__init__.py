@@ -70,8 +70,11 @@ def parse_args(argv: list[str]) -> argparse.Namespace:
     parser = build_parser()
     args, extra = parser.parse_known_args(argv)
     # argparse can't match positional arguments on both sides of an option, as in `run retries --steps seed=2`.
-    if "params" in args and not any(arg.startswith("-") for arg in extra):
+    are_positional = not any(arg.startswith("-") for arg in extra)
+    if are_positional and "params" in args:
         args.params = [*args.params, *extra]
+    elif are_positional and "paths" in args:
+        args.paths = [*args.paths, *extra]
     elif extra:
         shown = ["URL" if "://" in arg else arg for arg in extra]  # A database URL may contain a password.
         parser.error(f"unrecognized arguments: {' '.join(shown)}")

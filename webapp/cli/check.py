@@ -1,61 +1,112 @@
 """`queue-lab check`."""
 
 import argparse
-import shutil
+import os
 import sys
-import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from typing import TYPE_CHECKING
 
 from webapp.cli.arguments import CommandError, Subparsers, count_argument
+from webapp.cli.learner_file import UnreadableFile, read_source
+from webapp.cli.progress_line import progress_line
+
+if TYPE_CHECKING:
+    from lessons.build_it.rounds import Round
 
 CHECK_EXIT_STATUS = {"passed": 0, "failed": 1, "error": 3}
 BROWSER_PYTHON = (3, 14)  # The version in Pyodide, which webapp/npm/package.json pins.
-PROGRESS_INTERVAL_S = 0.1
+DEFAULT_CPU_LIMIT_S = 120
+MAX_CPU_LIMIT_S = 86_400
 
 
 def add_check_command(commands: Subparsers) -> None:
+    summary = 'files from the "Build it" page against every schedule of faults'
     parser = commands.add_parser(
         "check",
-        help='check a file from the "Build it" page against every schedule of faults',
-        description='Check a file from the "Build it" page against every schedule of faults. This executes the file.',
+        help=f"check {summary}",
+        description=f"Check {summary}. This executes the files. Several files, or a folder, get one row each.",
         epilog="The exit status is 0 for a pass, 1 for a broken promise, 2 for invalid arguments and 3 for an error in "
-        "the file.",
+        "a file. Several files give the highest of their statuses.",
     )
     parser.set_defaults(handler=_check)
-    parser.add_argument("file", metavar="FILE", help="a Python file that defines checkout, relay and worker")
+    parser.add_argument(
+        "paths",
+        nargs="+",
+        metavar="PATH",
+        help="a Python file that defines checkout, relay and worker, or a folder with such files",
+    )
     parser.add_argument(
         "--round",
         metavar="N",
         type=count_argument,
         help="check only this round (default: each in turn, until one fails)",
     )
-    parser.add_argument("--json", action="store_true", help="print the result as JSON")
+    formats = parser.add_mutually_exclusive_group()
+    formats.add_argument("--json", action="store_true", help="print the result as JSON")
+    formats.add_argument("--csv", action="store_true", help="print one row for each file, for a spreadsheet")
+    parser.add_argument(
+        "--cpu-limit",
+        metavar="SECONDS",
+        type=count_argument,
+        help=f"the CPU time for each file, with several files, a folder or --csv (default: {DEFAULT_CPU_LIMIT_S})",
+    )
 
 
 def _check(args: argparse.Namespace) -> int:
-    import json
-    import tokenize
-
-    from lessons.build_it.report import check
     from lessons.build_it.rounds import ROUNDS
-    from webapp.stage.export import report_data, report_lines
 
     rounds = [round for round in ROUNDS if args.round in (None, round.number)]
     if not rounds:
         raise CommandError(f"--round must be from 1 to {len(ROUNDS)}, not {args.round}")
+    if args.csv or len(args.paths) > 1 or os.path.isdir(args.paths[0]):
+        return _check_many(args, rounds)
+    if args.cpu_limit is not None:
+        raise CommandError("--cpu-limit needs several files, a folder or --csv")
+    return _check_one(args, rounds)
+
+
+def _check_many(args: argparse.Namespace, rounds: list["Round"]) -> int:
+    from webapp.cli import homework
+    from webapp.cli.grading import grade_files
+
+    cpu_limit_s = DEFAULT_CPU_LIMIT_S if args.cpu_limit is None else args.cpu_limit
+    if not 1 <= cpu_limit_s <= MAX_CPU_LIMIT_S:
+        raise CommandError(f"--cpu-limit must be from 1 to {MAX_CPU_LIMIT_S}, not {cpu_limit_s}")
+    files = homework.find_files(args.paths)
+    with progress_line("Checking", interval_s=0) as show_progress:
+        grades = grade_files(
+            files,
+            [round.number for round in rounds],
+            cpu_limit_s,
+            lambda done: show_progress(done / len(files), f"{done} of {len(files)} files"),
+        )
+    if args.csv:
+        homework.print_csv(grades)
+    elif args.json:
+        homework.print_json(grades)
+    else:
+        homework.print_table(grades)
+    sys.stdout.flush()
+    if any(grade.status == "error" for grade in grades):
+        _warn_if_python_is_older()
+    return max(CHECK_EXIT_STATUS[grade.status] for grade in grades)
+
+
+def _check_one(args: argparse.Namespace, rounds: list["Round"]) -> int:
+    import json
+
+    from lessons.build_it.report import check
+    from webapp.stage.export import report_data, report_lines
+
+    [path] = args.paths
     try:
-        with tokenize.open(args.file) as file:  # Decodes the file as Python would.
-            source = file.read()
-    except OSError as error:
-        raise CommandError(f"cannot read {args.file}: {error.strerror}") from None
-    except (SyntaxError, UnicodeError):
-        raise CommandError(f"cannot read {args.file}: it isn't UTF-8 text") from None
+        source = read_source(path)
+    except UnreadableFile as error:
+        raise CommandError(f"cannot read {path}: {error}") from None
 
     _hide_stopped_finalizers()
     reports = []
     for round in rounds:
-        with _progress_line(f"Round {round.number}") as show_progress:
+        with progress_line(f"Round {round.number}") as show_progress:
             report = check(source, round, show_progress)
         reports.append(report)
         if not args.json:
@@ -99,28 +150,3 @@ def _warn_if_python_is_older() -> None:
         f"Check the file on that page, or install Queue Lab on Python {browser}.",
         file=sys.stderr,
     )
-
-
-@contextmanager
-def _progress_line(title: str) -> Iterator[Callable[[float, str], None]]:
-    """Provide a function that shows progress on standard error, if that is a terminal. Erase the line afterward."""
-    terminal = sys.stderr  # The check redirects `sys.stderr` while it runs, to hide what the file prints.
-    if not terminal.isatty():
-        yield lambda fraction, text: None
-        return
-    due_at = time.monotonic()
-
-    def overwrite(line: str) -> None:
-        width = shutil.get_terminal_size().columns - 1  # A line that wraps can't be overwritten.
-        print(f"\r{line[:width].ljust(width)}", end="\r", file=terminal, flush=True)
-
-    def show(fraction: float, text: str) -> None:
-        nonlocal due_at
-        if time.monotonic() >= due_at:
-            due_at = time.monotonic() + PROGRESS_INTERVAL_S
-            overwrite(f"{title}: {fraction:3.0%}  {text}")
-
-    try:
-        yield show
-    finally:
-        overwrite("")

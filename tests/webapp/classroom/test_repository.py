@@ -140,7 +140,8 @@ def test_the_report_adds_up_the_time_on_an_item_and_labels_each_count(database, 
         for count in range(1, 5):
             activities.save_statuses(connection, room.id, 0, f"student {count}", statuses[:count], NOW)
 
-        [row] = csv.DictReader(report.to_csv(report.build_report(connection, room, NOW)).splitlines())
+        data = report.to_csv(report.build_report(connection, room, NOW))
+        [row] = csv.DictReader(data.decode("utf-8-sig").splitlines())
 
     assert [row[column] for column in ("minutes", *statuses)] == ["3", "4", "3", "2", "1"]
 

@@ -220,10 +220,9 @@ def show_report(room_id: str) -> str:
 
 @bp.get("/teach/<room_id>/report.csv")
 def download_report(room_id: str) -> Response:
-    text = report.to_csv(service.get_report(_get_controlled_room(room_id)))
+    data = report.to_csv(service.get_report(_get_controlled_room(room_id)))
     headers = {"Content-Disposition": 'attachment; filename="queue-lab-class.csv"'}
-    # The byte order mark tells a spreadsheet that the file is UTF-8.
-    return Response(text.encode("utf-8-sig"), mimetype="text/csv", headers=headers)
+    return Response(data, mimetype="text/csv", headers=headers)
 
 
 @bp.get("/teach/<room_id>/handout")

@@ -1,0 +1,158 @@
+"""`queue-lab check` with several files."""
+
+import ast
+import csv
+import io
+import json
+import sys
+
+import pytest
+
+from lessons.build_it.published import describe_published
+from lessons.catalog import excerpts
+from webapp import cli
+from webapp.cli import grading, homework
+
+
+def version(name):
+    return excerpts.read_source(f"build_it/versions/{name}.py")
+
+
+def write(folder, files):
+    for name, content in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_bytes(content.encode() if isinstance(content, str) else content)
+
+
+def check_csv(capsys, *arguments):
+    status = cli.main(["check", "--csv", *map(str, arguments)])
+    rows = csv.DictReader(io.StringIO(capsys.readouterr().out.removeprefix("\ufeff")))
+    return status, {row.pop("path"): row for row in rows}
+
+
+def test_a_folder_gives_one_row_for_each_file(tmp_path, capsys):
+    own = version("idempotent") + "\nUNUSED = 1\n"
+    write(tmp_path, {"b/队列/checkout.py": own, "=1+2.py": version("naive")})
+
+    status, rows = check_csv(capsys, tmp_path)
+
+    assert status == 1
+    assert list(rows) == ["'=1+2.py", "b/队列/checkout.py"]
+    assert [(row["status"], row["rounds_passed"], row["published"]) for row in rows.values()] == [
+        ("failed", "0", "starter of round 1"),
+        ("failed", "1", ""),
+    ]
+    assert all(row["headline"].startswith("One crash breaks it: ") for row in rows.values())
+
+
+@pytest.mark.integration
+def test_named_files_keep_their_paths_in_every_format(tmp_path, capsys, monkeypatch):
+    write(tmp_path, {"a/checkout.py": version("idempotent"), "b/checkout.txt": version("with_outbox")})
+    monkeypatch.chdir(tmp_path)
+    command = ["check", "a", "--round", "1", "b/checkout.txt"]
+
+    assert cli.main([*command, "--json"]) == 0
+    files = json.loads(capsys.readouterr().out)["files"]
+    assert cli.main(command) == 0
+    table = capsys.readouterr().out.splitlines()
+
+    assert [(file["path"], file["status"]) for file in files] == [
+        ("a/checkout.py", "passed"),
+        ("b/checkout.txt", "passed"),
+    ]
+    assert table[1].split()[:3] == ["a/checkout.py", "passed", "1"]
+    assert table[-1] == "2 passed, 0 failed, 0 with an error"
+
+
+@pytest.mark.integration
+def test_a_file_that_misbehaves_gets_its_row_and_harms_no_other(tmp_path, capsys, monkeypatch):
+    good = version("idempotent")
+    accidents = {
+        "loops.py": "while True:\n    pass\n",
+        "exits.py": "import sys\nsys.exit(0)\n",
+        "exits_at_once.py": "import os\nos._exit(0)\n",
+        "crashes.py": "import os\nos.abort()\n",
+        "asks.py": "input()\n",
+        "utf16.py": good.encode("utf-16"),
+        "zip.py": b"PK\x03\x04\x00\x00\xff\xfe",
+        "empty.py": "",
+    }
+    noisy = "import logging, sys\nlogging.basicConfig(filename='shop.log')\nprint('{}', file=sys.__stdout__)\n" + good
+    write(tmp_path, accidents | {"noisy.py": noisy, "right.py": good})
+    monkeypatch.chdir(tmp_path)
+
+    status, rows = check_csv(capsys, ".", "--round", "1")
+
+    assert status == 3
+    assert {name for name, row in rows.items() if row["status"] == "passed"} == {"noisy.py", "right.py"}
+    assert {name for name, row in rows.items() if row["status"] == "error" and row["headline"]} == set(accidents)
+    assert "isn't UTF-8 text" in rows["utf16.py"]["headline"]
+    assert {file.name for file in tmp_path.iterdir()} == set(rows)
+
+
+@pytest.mark.integration
+def test_the_cpu_limit_keeps_the_rounds_that_were_passed(tmp_path, capsys, monkeypatch):
+    # Round 3 is the first in which the mailer refuses an address.
+    source = version("with_dead_letters").replace("queue.fail(job.token, error, permanent=True)", "sum(range(10**15))")
+    write(tmp_path, {"slow.py": source})
+    monkeypatch.setattr(grading, "WALL_TIME_FACTOR", 100)
+
+    _, rows = check_csv(capsys, tmp_path, "--cpu-limit", "3")
+
+    assert (rows["slow.py"]["status"], rows["slow.py"]["rounds_passed"]) == ("error", "2")
+    assert "3 s of CPU time" in rows["slow.py"]["headline"]
+
+
+@pytest.mark.integration
+def test_a_file_that_waits_for_ever_is_stopped(tmp_path, capsys, monkeypatch):
+    write(tmp_path, {"waits.py": "import select\nselect.select([], [], [])\n"})
+    monkeypatch.setattr(grading, "WALL_TIME_FACTOR", 1)
+
+    _, rows = check_csv(capsys, tmp_path, "--cpu-limit", "2")
+
+    assert rows["waits.py"]["headline"] == "The check was stopped after 2 s. The file may be waiting for something."
+
+
+@pytest.mark.integration
+def test_a_terminal_shows_how_many_files_are_done(tmp_path, capsys, monkeypatch):
+    write(tmp_path, {"a.py": version("naive"), "b.py": version("naive")})
+    monkeypatch.setattr(sys.stderr, "isatty", lambda: True)
+
+    cli.main(["check", str(tmp_path)])
+
+    assert "50%  1 of 2 files" in capsys.readouterr().err
+
+
+def test_other_files_are_named_and_hidden_ones_and_environments_are_left_out(tmp_path, capsys):
+    names = ["a/A.PY", "b/checkout.docx", "__MACOSX/._A.py", ".git/x.py", "a/venv/pyvenv.cfg", "a/venv/lib/x.py"]
+    write(tmp_path, dict.fromkeys(names, ""))
+    (tmp_path / "a/up").symlink_to(tmp_path)
+
+    assert list(homework.find_files([str(tmp_path)])) == ["a/A.PY"]
+    assert capsys.readouterr().err == "Skipped b/checkout.docx: its name doesn't end in .py\n"
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        (["empty"], "no .py files in empty"),
+        (["a.py", "missing.py"], "cannot read missing.py"),
+        ([".", "--cpu-limit", "0"], "--cpu-limit must be from 1"),
+        (["a.py", "--cpu-limit", "5"], "--cpu-limit needs"),
+    ],
+)
+def test_bad_arguments_are_refused_before_any_file_runs(tmp_path, capsys, monkeypatch, arguments, message):
+    write(tmp_path, {"a.py": "", "empty/.hidden.py": ""})
+    monkeypatch.chdir(tmp_path)
+
+    assert cli.main(["check", *arguments]) == 2
+    assert message in capsys.readouterr().err
+
+
+def test_a_published_file_is_recognized_whatever_its_comments_and_layout():
+    reformatted = ast.unparse(ast.parse(version("with_card"))).replace("    ", "\t")
+    disguised = f'"""My homework."""\n# Week 7\n{reformatted}'
+
+    assert describe_published(disguised) == "solution to round 4, starter of round 5"
+    assert describe_published(version("with_card").replace("charge-", "payment-")) == ""
+    assert describe_published("def checkout(:") == ""
