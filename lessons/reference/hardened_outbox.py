@@ -17,7 +17,7 @@ from collections.abc import Awaitable
 from dataclasses import dataclass
 
 from .backoff import Backoff, exponential_backoff
-from .database import DB, require_autocommit, transaction
+from .database import DB, require_autocommit, require_idle, transaction
 from .outbox import Broker, QueueUnreachable
 
 SCHEMA = """
@@ -116,6 +116,7 @@ def relay(
 
 def claim_rows(db: DB, now_ms: int, batch_size: int, claim_ms: int) -> list[OutboxRow]:
     """Reserve the oldest rows that are ready for `claim_ms`, and return them."""
+    require_idle(db)  # or it could publish a row that is later rolled back
     with transaction(db):
         rows = db.execute(
             """

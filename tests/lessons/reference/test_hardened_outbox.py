@@ -179,3 +179,10 @@ def test_connection_that_would_never_commit_is_refused(db):
     for action in (requeue, discard, delete_sent, lambda db, now_ms: relay_outbox(db, accept, now_ms)):
         with pytest.raises(ValueError, match="isolation_level=None"):
             action(db, 1)
+
+
+def test_relay_refuses_an_open_transaction(db):
+    db.execute("BEGIN")
+
+    with pytest.raises(ValueError, match="transaction"):
+        relay_outbox(db, accept, 0)

@@ -171,6 +171,59 @@ def test_open_transaction_is_refused_before_the_charge(shop):
     assert not shop.card.orders
 
 
+def test_open_transaction_is_refused_before_a_job_is_acked(shop):
+    shop.pay(ORDER)
+    shop.db.execute("BEGIN")
+
+    with pytest.raises(ValueError, match="transaction"):
+        shop.ship()
+
+    assert not shop.warehouse.orders
+
+
+def list_numbers(db):
+    return [n for (n,) in db.execute("SELECT n FROM numbers ORDER BY n")]
+
+
+@pytest.mark.parametrize(("ending", "saved"), [("COMMIT", [1, 3]), ("ROLLBACK", [])])
+def test_transaction_after_begin_is_a_savepoint(shop, ending, saved):
+    db = shop.db
+    db.execute("CREATE TABLE numbers (n INTEGER)")
+
+    db.execute("BEGIN")
+    with shop.module.transaction(db):
+        db.execute("INSERT INTO numbers VALUES (1)")
+        with suppress(KeyError), shop.module.transaction(db):
+            db.execute("INSERT INTO numbers VALUES (2)")
+            raise KeyError
+        db.execute("INSERT INTO numbers VALUES (3)")
+    db.execute(ending)
+
+    assert list_numbers(db) == saved
+
+
+def test_error_in_the_outer_transaction_undoes_a_nested_one(shop):
+    db = shop.db
+    db.execute("CREATE TABLE numbers (n INTEGER)")
+
+    with suppress(KeyError), shop.module.transaction(db):
+        with shop.module.transaction(db):
+            db.execute("INSERT INTO numbers VALUES (1)")
+        raise KeyError
+
+    assert list_numbers(db) == []
+
+
+def test_connection_as_a_context_manager_starts_no_transaction(shop):
+    shop.db.execute("CREATE TABLE numbers (n INTEGER)")
+
+    with shop.db as db:
+        db.execute("INSERT INTO numbers VALUES (1)")
+        db.rollback()
+
+        assert list_numbers(db) == [1]
+
+
 def test_async_card_ships_nothing(shop, unstarted):
     shop.card.result = unstarted
 
