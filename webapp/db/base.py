@@ -76,6 +76,13 @@ class Connection(ABC):
         """Tell `Database.watch_changes()` in every process that `key` changed, once this transaction commits."""
 
     @abstractmethod
+    def checkpoint_on_commit(self) -> None:
+        """Once this transaction commits, write it to the database's main file, which may be all that someone copies.
+
+        This waits for the disk, so use it only for rare writes that took someone effort, such as a lesson plan.
+        """
+
+    @abstractmethod
     def table_names(self) -> list[str]:
         """Return the names of all tables."""
 

@@ -73,6 +73,9 @@ class PostgresConnection(Connection):
     def notify(self, key: str) -> None:
         self.execute("SELECT pg_notify(?, ?)", (notifications.CHANNEL, key))
 
+    def checkpoint_on_commit(self) -> None:
+        """Do nothing: PostgreSQL isn't backed up by copying a file."""
+
     def table_names(self) -> list[str]:
         return [name for (name,) in self.execute("SELECT tablename FROM pg_tables WHERE schemaname = current_schema()")]
 
@@ -191,9 +194,14 @@ class PostgresDatabase(Database):
             max_size=POOL_SIZE,
             timeout=POOL_TIMEOUT_S,
             reconnect_timeout=RETRY_INTERVAL_S,
-            reconnect_failed=self._discard_pool,
+            reconnect_failed=self._discard_pool_if_empty,
             open=True,
         )
+
+    def _discard_pool_if_empty(self, pool: ConnectionPool[Any]) -> None:
+        """Keep a pool that merely can't grow, as when its role has a connection limit. Its connections still work."""
+        if pool.get_stats()["pool_size"] == 0:
+            self._discard_pool(pool)
 
     def _discard_pool(self, pool: ConnectionPool[Any]) -> None:
         """Drop a pool whose connections are probably all dead, instead of waiting for its exponential backoff."""

@@ -21,6 +21,7 @@ from webapp.db.base import Connection, Database, DatabaseUnavailable, IntegrityE
 
 DEFAULT_FILENAME = "queue-lab.sqlite3"
 BUSY_TIMEOUT_S = 2.5  # Less than the 3 seconds after which pages give up on a background request.
+CHECKPOINT_TIMEOUT_S = 0.25
 POLL_INTERVAL_S = 0.1
 
 T = TypeVar("T")
@@ -35,6 +36,7 @@ class SQLiteConnection(Connection):
 
     def __init__(self, raw: sqlite3.Connection) -> None:
         self._raw = raw
+        self.wants_checkpoint = False
 
     def execute(self, sql: str, params: Sequence[Any] = ()) -> QueryResult:
         with _translate_errors():
@@ -50,6 +52,9 @@ class SQLiteConnection(Connection):
 
     def notify(self, key: str) -> None:
         """Do nothing: SQLite has no notifications, so `watch_changes()` polls."""
+
+    def checkpoint_on_commit(self) -> None:
+        self.wants_checkpoint = True
 
     def table_names(self) -> list[str]:
         return [name for (name,) in self.execute("SELECT name FROM sqlite_master WHERE type = 'table'")]
@@ -93,10 +98,27 @@ class SQLiteDatabase(Database):
         with turn:
             with _translate_errors():
                 raw = _retry_while_busy(lambda: self._begin(write), deadline)
+            connection = SQLiteConnection(raw)
             try:
-                yield SQLiteConnection(raw)
+                yield connection
                 with _translate_errors():
                     _retry_while_busy(raw.commit, time.monotonic() + BUSY_TIMEOUT_S)
+            finally:
+                self._checkin(raw)
+        if connection.wants_checkpoint:
+            self._checkpoint()
+
+    def _checkpoint(self) -> None:
+        """Copy the write-ahead log into the main file. A failure is no error, because the log still has the data."""
+        deadline = time.monotonic() + CHECKPOINT_TIMEOUT_S
+        with suppress(sqlite3.Error, OSError, DatabaseUnavailable):
+            raw = self._checkout()
+            try:
+                while True:
+                    is_busy, pages, copied_pages = raw.execute("PRAGMA wal_checkpoint(PASSIVE)").fetchone()
+                    if (not is_busy and copied_pages == pages) or time.monotonic() > deadline:
+                        return
+                    time.sleep(0.01)  # A reader still needs the file's old pages.
             finally:
                 self._checkin(raw)
 

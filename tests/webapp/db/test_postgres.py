@@ -4,9 +4,10 @@ import subprocess
 import sys
 import time
 import traceback
-from contextlib import closing
+from contextlib import ExitStack, closing
 from itertools import islice
 
+import psycopg
 import pytest
 
 from webapp.db import DatabaseConfigError, DatabaseUnavailable, IntegrityError
@@ -147,3 +148,21 @@ finally:
     result = subprocess.run([sys.executable, "-c", program, database_url], capture_output=True, text=True)
 
     assert (result.stdout, result.stderr) == ("True\n", "")
+
+
+def test_a_pool_that_cannot_grow_keeps_its_connections(database_url, monkeypatch):
+    monkeypatch.setattr("webapp.db.postgres.RETRY_INTERVAL_S", 0.01)
+    monkeypatch.setattr("webapp.db.postgres.POOL_TIMEOUT_S", 1)
+    with psycopg.connect(database_url, autocommit=True) as admin:
+        [(schema,)] = admin.execute("SELECT current_schema()")
+        admin.execute(f"CREATE ROLE {schema} LOGIN CONNECTION LIMIT 2")
+        admin.execute(f"GRANT ALL ON SCHEMA {schema} TO {schema}")
+
+    with closing(open_database(database_url.replace("//lab@", f"//{schema}@"))) as database:
+        pool = database.connect()
+        with ExitStack() as held, pytest.raises(DatabaseUnavailable):
+            for _ in range(3):
+                held.enter_context(database.transaction())
+
+        assert database.connect() is pool
+        assert add_learner(database)

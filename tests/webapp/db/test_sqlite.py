@@ -1,3 +1,4 @@
+import shutil
 import sqlite3
 import stat
 import subprocess
@@ -142,3 +143,18 @@ while True:
         tokens += writer.stdout.read().split("\n")[:-1]
 
     assert all(exists(database, token) for token in tokens)
+
+
+def test_a_checkpoint_waits_for_a_reader_that_needs_the_old_pages(database, tmp_path, monkeypatch):
+    add_learner(database)
+    with closing(sqlite3.connect(database.path, isolation_level=None)) as reader:
+        reader.execute("BEGIN")
+        reader.execute("SELECT * FROM learners").fetchall()
+        monkeypatch.setattr(sqlite, "CHECKPOINT_TIMEOUT_S", 60)
+        monkeypatch.setattr(sqlite.time, "sleep", lambda seconds: reader.rollback())
+        with database.transaction(write=True) as connection:
+            token = create_learner(connection).token
+            connection.checkpoint_on_commit()
+
+        with closing(open_database(shutil.copy(database.path, tmp_path))) as copy:
+            assert exists(copy, token)
