@@ -1,7 +1,8 @@
 # Build with: docker build --tag queue-lab .
 # docs/deployment.md explains how to run it.
 
-FROM python:3.11-slim-bookworm AS build
+# This is the Python that runs Build it in the browser, so `queue-lab check` accepts the same syntax.
+FROM python:3.14-slim-bookworm AS build
 WORKDIR /src
 COPY pyproject.toml README.md THIRD_PARTY_NOTICES.md ./
 COPY lessons lessons
@@ -10,7 +11,7 @@ COPY templates templates
 COPY webapp webapp
 RUN python -m venv /opt/queue-lab && /opt/queue-lab/bin/pip install --no-cache-dir ".[hosting,postgres]"
 
-FROM python:3.11-slim-bookworm
+FROM python:3.14-slim-bookworm
 RUN useradd --uid 10001 --create-home queue-lab && install --directory --owner queue-lab /data
 COPY --from=build /opt/queue-lab /opt/queue-lab
 # Without a PostgreSQL URL, the SQLite file goes into /data. Mount a volume there to keep it.

@@ -1,22 +1,50 @@
 """Stop a check when a running file does something that faults can't reach.
 
-The file isn't allowed to start a thread, or make a call that would get no fault point (see `Process.call`). Raising
-an error isn't enough, because a bare `except` or a finalizer can swallow it, so `Program.refuse` records it too.
-The refusal belongs to the whole check rather than to one trial, because a finalizer can run after its trial has ended.
+The file isn't allowed to start a thread or a program, keep state in a file or the environment, or make a call that
+would get no fault point (see `Process.call`). Raising an error isn't enough, because a bare `except` or a finalizer
+can swallow it, so `Program.refuse` records it too. The refusal belongs to the whole check rather than to one trial,
+because a finalizer can run after its trial has ended.
 """
 
+import _thread
 import gc
+import os
+import sys
 import threading
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
+from functools import partial, wraps
+from traceback import walk_stack
+from typing import NoReturn
 
-from lessons.build_it.program import NO_THREADS, Program, current_line
+from lessons.build_it.files import Files, Replacement
+from lessons.build_it.program import FILENAME, NO_FILES, NO_PROGRAMS, NO_THREADS, Program
+from lessons.build_it.simulated_modules import WAITS_FOREVER, use_utc
+
+NO_ENVIRONMENT = (
+    "Build it can't check code that changes `os.environ`. A crash would lose the change, and no other process would "
+    "see it. Keep state in a table, and give a setting its default with `os.environ.get(name, default)`."
+)
+REFUSED_FUNCTIONS = (
+    (NO_THREADS, threading.Thread, "start"),
+    (NO_THREADS, _thread, "start_new start_new_thread start_joinable_thread"),
+    (NO_PROGRAMS, os, "execv execve fork forkpty popen posix_spawn posix_spawnp startfile system"),
+    (NO_ENVIRONMENT, os, "putenv unsetenv"),
+    (NO_FILES, os, "chdir chmod link mkfifo remove rename replace rmdir symlink truncate unlink utime"),
+)
+"""Each message, with the owner and the names of the functions that get it. Not every platform has them all."""
 
 
 @contextmanager
 def enforce_refusals(program: Program) -> Iterator[None]:
-    """Surround a whole check. Raises CodeError at its end if anything was refused."""
-    with _refuse_threads(program):
+    """Surround a whole check, and keep the machine's files and time zone out of it.
+
+    Raises CodeError at its end if anything was refused.
+    """
+    with use_utc(), ExitStack() as stack:
+        for owner, name, stand_in in [*_list_refusals(program), *Files(program).list_replacements()]:
+            if hasattr(owner, name):
+                stack.enter_context(_replace(owner, name, stand_in))
         yield
         if program.may_have_finalizers:  # A full collection is too slow to do for every file.
             gc.collect()
@@ -36,27 +64,50 @@ def postpone_finalizers(program: Program) -> Iterator[None]:
             gc.enable()
 
 
+def _list_refusals(program: Program) -> Iterator[Replacement]:
+    """Yield a stand-in for each function that the file mustn't call."""
+    for message, owner, names in REFUSED_FUNCTIONS:
+        for name in names.split():
+            yield owner, name, partial(_refuse, program, message)
+    yield threading.Condition, "wait", partial(_wait, program)  # Event, Queue and Future all wait here.
+
+
+def _refuse(program: Program, message: str, /, *args: object, **kwargs: object) -> NoReturn:
+    program.refuse(message)
+
+
+def _wait(
+    program: Program, real_wait: Callable[..., bool], condition: threading.Condition, timeout: float | None = None
+) -> bool:
+    program.raise_if_refused()  # An `__exit__` or a `__del__` could be waiting for a refused thread.
+    if timeout is None:
+        program.refuse(WAITS_FOREVER)
+    return real_wait(condition, timeout)
+
+
 @contextmanager
-def _refuse_threads(program: Program) -> Iterator[None]:
-    """Refuse to start a thread for the learner's code, directly or through a library. Other callers are unaffected."""
-    real_start = threading.Thread.start
-    real_wait = threading.Condition.wait
+def _replace(owner: object, name: str, stand_in: Callable[..., object]) -> Iterator[None]:
+    """Send the file's calls of a function to `stand_in(real_function, ...)`. Other callers are unaffected."""
+    real = getattr(owner, name)
 
-    def start(self: threading.Thread) -> None:
-        if current_line():
-            program.refuse(NO_THREADS)
-        real_start(self)
+    @wraps(real)
+    def dispatch(*args: object, **kwargs: object) -> object:
+        if _is_called_by_the_file():
+            return stand_in(real, *args, **kwargs)
+        return real(*args, **kwargs)
 
-    # An `__exit__` or a `__del__` could wait forever for the refused thread. Event, Queue and Future all wait here.
-    def wait(self: threading.Condition, timeout: float | None = None) -> bool:
-        if current_line():
-            program.raise_if_refused()
-        return real_wait(self, timeout)
-
-    threading.Thread.start = start  # type: ignore[method-assign]
-    threading.Condition.wait = wait  # type: ignore[method-assign]
+    setattr(owner, name, dispatch)
     try:
         yield
     finally:
-        threading.Thread.start = real_start  # type: ignore[method-assign]
-        threading.Condition.wait = real_wait  # type: ignore[method-assign]
+        setattr(owner, name, real)
+
+
+def _is_called_by_the_file() -> bool:
+    """Return whether the file is making a call, directly or through a library. What an import does doesn't count."""
+    for frame, _ in walk_stack(sys._getframe()):
+        if frame.f_code.co_filename == FILENAME:
+            return True
+        if frame.f_code.co_filename.startswith("<frozen importlib"):
+            return False
+    return False

@@ -13,7 +13,6 @@ if TYPE_CHECKING:
     from lessons.build_it.rounds import Round
 
 CHECK_EXIT_STATUS = {"passed": 0, "failed": 1, "error": 3}
-BROWSER_PYTHON = (3, 14)  # The version in Pyodide, which webapp/npm/package.json pins.
 DEFAULT_CPU_LIMIT_S = 120
 MAX_CPU_LIMIT_S = 86_400
 
@@ -140,6 +139,8 @@ def _hide_stopped_finalizers() -> None:
 
 def _warn_if_python_is_older() -> None:
     """Print a warning on standard error if this Python is older than the one that runs Build it in the browser."""
+    from lessons.build_it.program import BROWSER_PYTHON
+
     if sys.version_info >= BROWSER_PYTHON:
         return
     local = "{}.{}".format(*sys.version_info)

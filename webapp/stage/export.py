@@ -94,7 +94,7 @@ def state_data(state: State) -> dict[str, Any]:
 
 def report_lines(report: "Report", is_last: bool) -> Iterator[str]:
     """Yield the result of checking one round. Only the last round that was checked gets more than a line."""
-    result = "passed" if report.status == "passed" else "failed"
+    result = "couldn't be checked" if report.status == "error" else report.status
     yield f"Round {report.round} {result}. {report.headline}\n"
     if not is_last:
         return

@@ -3,10 +3,9 @@
 import decimal
 import json
 import logging
-import os
+import random
 import string
-from contextlib import chdir, contextmanager
-from tempfile import TemporaryDirectory
+from contextlib import contextmanager
 
 from lessons.build_it.memory import CopyPool
 from lessons.build_it.program import Program
@@ -15,7 +14,7 @@ from lessons.build_it.trial import scratch_process
 
 PRELUDE = """
 import abc, collections, contextlib, dataclasses, decimal, enum, functools, gc, itertools, json, logging
-import operator, os, pathlib, random, re, sqlite3, sys, time, types, typing, uuid
+import operator, os, pathlib, random, re, sqlite3, sys, threading, time, types, typing, uuid
 log = logging.getLogger("memory-cases")
 def f(): pass
 """
@@ -55,6 +54,9 @@ CONSTANT = {
     "decorator": "def wrap(g): return functools.wraps(g)(lambda: g())\n@wrap\ndef f() -> None: pass",
     "registry": "JOBS = {}\ndef job(g): JOBS[g.__name__] = g\n@job\ndef send(): pass",
     "context manager": "@contextlib.contextmanager\ndef g(): yield\ndef f():\n with g(): pass",
+    "lock": "lock = threading.Lock()\ndef f():\n with lock: pass",
+    "unused cache": "@functools.cache\ndef g(): pass\n@functools.lru_cache\ndef h(): pass",
+    "cache filled by loading": "@functools.cache\ndef f(): return 1\nf()",
     "ready-made functions": "key = 'order-{}'.format; get = operator.itemgetter('id'); g = functools.partial(f)",
 }
 
@@ -86,6 +88,13 @@ RESTORABLE = {
     "new attribute": "class C: pass\nc = C()\ndef f(): c.n = getattr(c, 'n', 0) + 1; return c.n",
     "namespace": "c = types.SimpleNamespace(n=0)\ndef f(): c.n += 1; return c.n",
     "function attribute": "def f(): f.n = getattr(f, 'n', 0) + 1; return f.n",
+    "deque": "q = collections.deque([1, 2])\ndef f(): return q.pop()",
+    "rotated deque": "q = collections.deque([1, 2], 2)\ndef f(): q.rotate(); return q[0]",
+    "held lock": "lock = threading.Lock()\ndef f(): return lock.acquire(blocking=False)",
+    "cache": "g = functools.cache(lambda: [1, 2])\ndef f(): return g().pop()",
+    "value in a full cache": "g = functools.cache(lambda: [1, 2]); g()\ndef f(): return g().pop()",
+    "bounded cache": "g = functools.lru_cache(lambda: [1, 2])\ndef f(): return g().pop()",
+    "cache that overflows": "g = functools.lru_cache(1)(lambda n: n); s = [1, 2]\ndef f(): g(0); return g(s.pop())",
     "simulated module": "def f(): time.n = getattr(time, 'n', 0) + 1; return time.n",
 }
 NOT_RESTORABLE = {
@@ -102,8 +111,8 @@ NOT_RESTORABLE = {
     "generator": "g = (n for n in (1, 2))\ndef f(): return next(g)",
     "random generator": "f = random.Random(1).random",
     "bytearray": "b = bytearray(1)\ndef f(): b[0] += 1; return b[0]",
-    "deque": "q = collections.deque([1, 2])\ndef f(): return q.pop()",
-    "cache": "@functools.cache\ndef g(): pass\ndef f(): g(); return g.cache_info().hits",
+    "count of a cache's hits": "@functools.cache\ndef g(): pass\ndef f(): g(); return g.cache_info().hits",
+    "bounded cache filled by loading": "g = functools.lru_cache(lambda: [1, 2]); g()\ndef f(): return g().pop()",
 }
 RESET_BY_LOADING = {
     "number on a logger": "log.n = 0\ndef f(): log.n += 1; return log.n",
@@ -131,19 +140,22 @@ RESET_BY_LOADING = {
     ),
     "filter added by a call": "def f(): log.addFilter(logging.Filter()); return len(log.filters)",
     "helper": "mark_sent.n = 0\ndef f(): mark_sent.n += 1; return mark_sent.n",
-    "environment": "e = os.environ; e.pop('SEEN', 0)\ndef f(): old = 'SEEN' in e; e['SEEN'] = '1'; return old",
-    "emptied file": "open('a', 'w').close()\ndef f():\n with open('a', 'a') as a: a.write('a'); return a.tell()",
-    "deleted file": "P = pathlib.Path; P('a').unlink(True)\ndef f(): old = P('a').exists(); P('a').touch(); return old",
     "decimal context": "g = decimal.getcontext\ng().prec = 5\ndef f(): g().prec += 1; return g().prec",
 }
+READS_AN_INPUT = {
+    "clock": "started = time.time()\ndef f(): return started",
+    "date": "import datetime\nstarted = datetime.datetime.now()\ndef f(): return started",
+    "process ID": "id = os.getpid()\ndef f(): return id, os.getpid()",
+    "hash": "salt = hash('a')\ndef f(): return salt",
+    "random number": "random.random()\ndef f(): return random.random()",
+    "seed": "random.seed(1)\ndef f(): return random.random(), os.getpid()",
+    "UUID": "name = uuid.uuid4()\ndef f(): return name",
+    "UUID and clock": "name = f'{uuid.uuid4()} {time.time()}'\ndef f(): return name",
+}
 DIFFERENT_EACH_TIME = {
-    "clock": "started = time.time()",
     "sleep": "time.sleep(1)",
-    "process ID": "is_odd = os.getpid() % 2",
-    "hash": "is_odd = hash('a') % 2",
-    "random number": "random.random()",
-    "seed": "random.seed(1)",
-    "UUID": "name = uuid.uuid4()",
+    "seed from the system": "random.seed()",
+    "file": "os.path.exists('settings.toml')",
     "entropy": "is_odd = os.urandom(1)[0] % 2",
     "count of loads": "log.n = getattr(log, 'n', 0) + 1",
     "log filter": "log.addFilter(lambda record: True)",
@@ -151,11 +163,14 @@ DIFFERENT_EACH_TIME = {
     "value that can't be compared": "n = decimal.Decimal('sNaN')",
     "address": "name = id(f)",
 }
-CASES = CONSTANT | RESTORABLE | NOT_RESTORABLE | RESET_BY_LOADING | DIFFERENT_EACH_TIME
+CASES = CONSTANT | RESTORABLE | NOT_RESTORABLE | RESET_BY_LOADING | READS_AN_INPUT | DIFFERENT_EACH_TIME
 
 
 def check_case(name):
     """Run a case in one process after another, and raise AssertionError if the pool gets it wrong."""
+    if name in READS_AN_INPUT:
+        check_inputs(name)
+        return
     program = Program(PRELUDE + CASES[name], ROUNDS[0])
     pool = CopyPool(program)
     with isolate(program), scratch_process(program) as process:
@@ -175,16 +190,40 @@ def check_case(name):
     assert pool.may_keep_state == (name not in CONSTANT), f"{name}: may_keep_state is {pool.may_keep_state}"
 
 
+def check_inputs(name):
+    """Start processes with several seeds and times. Each must get what a new load would, and a repeat a used copy."""
+    program = Program(PRELUDE + CASES[name], ROUNDS[0])
+    pool = CopyPool(program)
+    with isolate(program), scratch_process(program) as process:
+        program.load(process)
+        pool.start_reusing(process)
+
+        def start(load, seed):
+            random.seed(seed)
+            copy = load(process)
+            result = copy.module.f(), random.getstate()
+            pool.take_back()
+            return copy, result
+
+        for seed, wait_ms in [(1, 0), (2, 0), (1, 5_000)]:
+            process.world.clock.advance(wait_ms)
+            _, expected = start(program.load, seed)
+            first, first_result = start(pool.lend, seed)
+            second, second_result = start(pool.lend, seed)
+            assert first_result == second_result == expected, f"{name}: a used copy differs from a new one"
+            assert second is first, f"{name}: the copy wasn't reused"
+    assert pool.may_keep_state, f"{name}: a crash would change the value"
+
+
 @contextmanager
 def isolate(program):
     """Remove whatever a case leaves outside its own globals."""
     try:
-        with TemporaryDirectory() as folder, chdir(folder), decimal.localcontext():
+        with decimal.localcontext():
             yield
     finally:
         program.reset_logging()
         logging.root.manager.loggerDict.pop("memory-cases", None)
-        os.environ.pop("SEEN", None)
         for shared in (json, json.JSONEncoder, logging.Logger, string, program.helpers["mark_sent"]):
             if hasattr(shared, "n"):
                 del shared.n

@@ -33,6 +33,10 @@ THREADS = {
         "thread = threading.Thread()\nhandler = logging.Handler()\nhandler.close = thread.join\n"
         f"logging.root.addHandler(handler)\nthread.start()  {MARK}"
     ),
+    "raw thread": (
+        "import _thread\ndone = _thread.allocate_lock()\ndone.acquire()\n"
+        f"_thread.start_new_thread(done.release, ())  {MARK}\ndone.acquire()"
+    ),
     "tried again": f"try: {START}\nfinally: threading.Thread().start()",
 }
 SEND = f"def send(): queue.enqueue('order-paid', order)  {MARK}\n"

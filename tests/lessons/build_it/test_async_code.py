@@ -46,12 +46,13 @@ def test_the_first_async_line_is_an_error_wherever_it_is(block, line):
     assert_refused(check(source, ROUNDS[0]), line=2 if block else 1)
 
 
-def test_nothing_in_a_refused_file_runs(tmp_path):
-    trace = tmp_path / "trace"
-    source = f"open({str(trace)!r}, 'w').close()\nimport asyncio\n{SOLUTION}"
+def test_nothing_in_a_refused_file_runs(monkeypatch):
+    calls = []
+    monkeypatch.setattr("builtins.trace", lambda: calls.append("trace"), raising=False)
+    source = f"trace()\nimport asyncio\n{SOLUTION}"
 
     assert_refused(check(source, ROUNDS[0]), line=2)
-    assert not trace.exists()
+    assert calls == []
 
 
 def test_an_async_def_is_reported_before_a_misplaced_await():

@@ -87,11 +87,12 @@ def test_a_thread_that_only_a_fault_reaches_is_refused():
     ],
     ids=["after a handler", "in a handler", "in finally", "after suppress", "in a loop"],
 )
-def test_a_file_cannot_go_on_to_wait_for_a_refused_thread(place, code, tmp_path):
-    trace = tmp_path / "trace"
+def test_a_file_cannot_go_on_to_wait_for_a_refused_thread(place, code, monkeypatch):
+    calls = []
+    monkeypatch.setattr("builtins.trace", lambda: calls.append("trace"), raising=False)
 
-    assert_refused(place(f"def trace(): open({str(trace)!r}, 'w').close()\n{code}"), NO_THREADS)
-    assert not trace.exists()
+    assert_refused(place(code), NO_THREADS)
+    assert calls == []
 
 
 def test_other_threads_can_start_during_a_check_and_nothing_stays_patched():
