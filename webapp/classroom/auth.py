@@ -38,8 +38,8 @@ UNSCOPED_COOKIES = (STUDENT_COOKIE, TEST_COOKIE, PASS_COOKIE)
 SIGN_IN_LIFETIME_S = 12 * 3600  # Using the site doesn't extend a sign-in. The instructor must sign in again.
 SIGN_IN_GRACE_S = 4 * 3600  # An expired sign-in can still finish its own classes, but can't start any.
 TEST_LIFETIME_S = 60
-CLASS_LIFETIME_S = 2 * 24 * 3600  # As long as a room and its report can last.
-PLANS_LIFETIME_S = 400 * 24 * 3600  # The longest that browsers keep a cookie, so saved plans are there next year.
+CLASS_LIFETIME_S = 2 * 24 * 3600  # The cookies of students and remotes.
+PLANS_LIFETIME_S = 400 * 24 * 3600  # The longest that browsers keep a cookie, so plans and reports stay listed.
 # Sign-in is not rate limited, because a student on the same network could use the limit to lock the instructor out.
 # The key has to be too long to guess instead.
 MIN_KEY_LENGTH = 16
@@ -151,8 +151,17 @@ def sign_out() -> None:
 
 def may_control(room: Room) -> bool:
     """Return whether this browser may control a room and see its notes and report."""
-    is_owner = hmac.compare_digest(room.instructor_hash, read_identity(INSTRUCTOR_COOKIE))
-    return (is_owner and _is_signed_in(SIGN_IN_GRACE_S)) or is_class_laptop(SIGN_IN_GRACE_S) or is_paired(room)
+    return (is_owner(room) and _is_signed_in(SIGN_IN_GRACE_S)) or is_class_laptop(SIGN_IN_GRACE_S) or is_paired(room)
+
+
+def may_delete(room: Room) -> bool:
+    """Return whether this browser may delete a class. A paired browser may not."""
+    return (is_owner(room) and _is_signed_in()) or is_class_laptop()
+
+
+def is_owner(room: Room) -> bool:
+    """Return whether a class is in this browser's list. That grants nothing without a sign-in."""
+    return hmac.compare_digest(room.instructor_hash, read_identity(INSTRUCTOR_COOKIE))
 
 
 def note_room(room: Room) -> None:
@@ -255,6 +264,8 @@ def _read_cookie(name: str) -> str:
 
 
 def _is_remote_token(room: Room, token: str) -> bool:
+    if room.is_expired:
+        return False
     return bool(token) and hmac.compare_digest(token.encode(), derive_remote_token(room).encode())
 
 

@@ -32,9 +32,13 @@ class Broadcaster:
 
     def refresh(self) -> None:
         """Read the stored versions and wake the listeners of every room that has changed."""
+        with self._lock:
+            room_ids = list(self._channels)
+        if not room_ids:
+            return
         # An outage can be ignored here, because `_watch` calls this again every few seconds.
         with suppress(DatabaseUnavailable), self._database.transaction() as connection:
-            for room_id, version in rooms.versions(connection).items():
+            for room_id, version in rooms.versions(connection, room_ids).items():
                 self.publish(room_id, version)
 
     def publish(self, room_id: str, version: int) -> None:

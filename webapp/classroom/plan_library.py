@@ -75,6 +75,7 @@ def get_saved(plan_id: str) -> SavedPlan:
         plan = saved_plans.find(connection, plan_id)
     if plan is None:
         raise NotFound("This plan doesn't exist or has been deleted.")
+    service.mark_plan_used(plan_id)
     return plan
 
 
@@ -87,7 +88,7 @@ def list_saved(instructor: str | None) -> list[SavedPlan]:
 def save(plan: SavedPlan) -> None:
     """Store a plan, even if it has mistakes. Raises Forbidden and saved_plans.StalePlanError."""
     require_instructor()
-    instructor = service.identify_instructor(is_saving_plan=True)
+    instructor = service.identify_instructor()
     with get_database().transaction(write=True) as connection:
         saved_plans.save(connection, plan, instructor, service.now())
 

@@ -4,7 +4,7 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import Literal
 
-from webapp.classroom.flow import State
+from webapp.classroom.flow import PollProgress, State
 from webapp.classroom.models import PollQuestion
 
 View = Literal["student", "projector", "speaker", "remote", "presentation"]
@@ -73,8 +73,18 @@ def full_results(question: PollQuestion, tally: Tally, rounds: int) -> PollResul
         )
         for option in question.options
     )
-    changes = tuple((before, after, students) for (before, after), students in tally.changes.most_common())
+    pairs = tally.changes.most_common() if rounds > 1 else []
+    changes = tuple((before, after, students) for (before, after), students in pairs)
     return PollResults(question.html, options, tally.counts(rounds).total(), changes, bool(question.crash_runs))
+
+
+def reported_results(question: PollQuestion, progress: PollProgress, tally: Tally) -> PollResults:
+    """Return a poll for the report, with the same rounds as its reveal.
+
+    A poll that the class left before the answer has no reveal, so it also keeps the round that was never closed.
+    """
+    has_unclosed_round = not progress.settled and progress.rounds + 1 in tally.rounds
+    return full_results(question, tally, progress.rounds + 1 if has_unclosed_round else max(progress.rounds, 1))
 
 
 def visible_results(view: View, question: PollQuestion, state: State, tally: Tally) -> PollResults:

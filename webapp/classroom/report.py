@@ -5,8 +5,9 @@ from dataclasses import dataclass
 
 from markupsafe import Markup
 
+from webapp.classroom.flow import PollProgress
 from webapp.classroom.models import PlanItem
-from webapp.classroom.poll_results import PollResults, full_results
+from webapp.classroom.poll_results import PollResults, reported_results
 from webapp.classroom.repository import activities, polls, rooms
 from webapp.classroom.repository.activities import ActivityCounts
 from webapp.classroom.repository.rooms import Room
@@ -38,7 +39,7 @@ def build_report(connection: Connection, room: Room, now: int) -> list[ItemRepor
         tally = polls.count_votes(connection, room.id, index)
         poll = None
         if item.question and tally.rounds:
-            poll = full_results(item.question, tally, max(tally.rounds))
+            poll = reported_results(item.question, room.state.polls.get(index, PollProgress()), tally)
         activity = activities.count_statuses(connection, room.id, index, now) if item.is_activity else None
         reports.append(ItemReport(index + 1, item, round(seconds / 60), poll, activity))
     return reports

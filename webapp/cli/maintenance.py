@@ -17,7 +17,7 @@ MAX_PRUNE_DAYS = 36_500
 
 
 def add_prune_command(commands: Subparsers) -> None:
-    summary = "delete inactive learners and expired classes"
+    summary = "delete the learners, classes and plans that have been idle for 400 days"
     parser = commands.add_parser("prune", help=summary, description=f"{summary.capitalize()}.")
     parser.set_defaults(handler=_prune)
     add_database_option(parser)
@@ -26,13 +26,14 @@ def add_prune_command(commands: Subparsers) -> None:
         metavar="N",
         type=count_argument,
         default=DEFAULT_PRUNE_DAYS,
-        help="delete learners who have been inactive for more than N days (default: %(default)s)",
+        help="delete learners who have been inactive for more than N days (default: %(default)s). "
+        "Classes and plans are kept for at least 400 days, whatever N is",
     )
-    parser.add_argument("--dry-run", action="store_true", help="only count the inactive learners")
+    parser.add_argument("--dry-run", action="store_true", help="only count what would be deleted")
 
 
 def _prune(args: argparse.Namespace) -> int:
-    from webapp.classroom.repository import rooms
+    from webapp.classroom.repository import retention
     from webapp.db.sqlite import SQLiteDatabase
     from webapp.learners.repository import count_inactive_learners, delete_inactive_learners
 
@@ -40,17 +41,21 @@ def _prune(args: argparse.Namespace) -> int:
         raise CommandError(f"--days must be from 1 to {MAX_PRUNE_DAYS}, not {args.days}")
     now = datetime.now(UTC)
     cutoff = now - timedelta(days=args.days)
+    # The Teach page promises instructors KEPT_DAYS, so a shorter period only applies to learners.
+    teaching_cutoff = now - timedelta(days=max(args.days, retention.KEPT_DAYS))
     with _open_database(args.database) as database:
         if isinstance(database, SQLiteDatabase) and not database.path.exists():
             raise CommandError(f"{database} does not exist")
         if args.dry_run:
             print(f"Learners inactive since {cutoff.date()}: {count_inactive_learners(database, cutoff)}")
+            idle = retention.count_idle(database, int(teaching_cutoff.timestamp()))
+            print(f"Classes that ended before {teaching_cutoff.date()}: {idle.classes}")
+            print(f"Plans unused since {teaching_cutoff.date()}: {idle.plans}")
             return 0
-        with database.transaction(write=True) as connection:
-            expired_rooms = rooms.delete_expired(connection, int(now.timestamp()))
-        deleted_learners = delete_inactive_learners(database, cutoff)
-        print(f"Deleted learners inactive since {cutoff.date()}: {deleted_learners}")
-        print(f"Deleted expired classes: {expired_rooms}")
+        deleted = retention.prune(database, int(teaching_cutoff.timestamp()), int(now.timestamp()))
+        print(f"Deleted learners inactive since {cutoff.date()}: {delete_inactive_learners(database, cutoff)}")
+        print(f"Deleted expired classes: {deleted.classes}")
+        print(f"Deleted plans unused since {teaching_cutoff.date()}: {deleted.plans}")
     return 0
 
 

@@ -49,7 +49,7 @@ def test_students_and_other_instructors_cannot_reach_a_rooms_instructor_pages(cl
     for client in (classroom.join(), open_class().instructor):
         for path in ("speaker", "projector", "remote", "speaker/stream", "report", "report.csv", "handout"):
             assert client.get(f"{classroom.teach_url}/{path}").status_code == 403
-        for path in ("move", "settings", "hands", "pair", "reset-access"):
+        for path in ("move", "settings", "hands", "pair", "reset-access", "delete"):
             assert client.post(f"{classroom.teach_url}/{path}").status_code == 403
 
 
@@ -96,7 +96,7 @@ def test_a_sign_in_expires_even_if_it_starts_classes_but_can_finish_them(classro
     wait_until(hours=17)
     assert browser.get(speaker_url).status_code == 403
     assert browser.get_cookie(cookie_name(browser, auth.SIGN_IN_COOKIE)).max_age == 16 * 3600
-    assert browser.get_cookie(cookie_name(browser, "instructor")).max_age == auth.CLASS_LIFETIME_S
+    assert browser.get_cookie(cookie_name(browser, "instructor")).max_age == 400 * 24 * 3600
 
 
 def test_a_new_instructor_key_signs_out_every_browser_and_remote(classroom, client, monkeypatch):

@@ -37,14 +37,15 @@ def test_a_room_stores_its_settings_students_and_times(database, room):
 
     with database.transaction() as connection:
         expected = replace(room, state=working, version=4, is_locked=True, moved_at=NOW + 90)
+        expected = replace(expected, ends_at=NOW + 90 + rooms.DAY_S)
         assert rooms.find_by_code(connection, room.code, NOW) == expected
-        assert rooms.list_rooms(connection, "instructor", NOW) == [expected]
-        assert rooms.versions(connection) == {room.id: 4}
+        assert rooms.list_running(connection, "instructor", NOW) == [expected]
+        assert rooms.versions(connection, [room.id]) == {room.id: 4}
         assert rooms.seconds_per_item(connection, room.id) == {0: 90}
         assert rooms.count_students(connection, room.id, NOW + 90) == rooms.Attendance(present=1, joined=2)
 
 
-def test_votes_hands_and_statuses_count_once_and_expire_with_the_room(database, room):
+def test_votes_hands_and_statuses_count_once_and_are_deleted_with_the_room(database, room):
     with database.transaction(write=True) as connection:
         for round, student, letter in [(1, "ada", "C"), (1, "ada", "A"), (1, "bola", "B"), (2, "ada", "B")]:
             polls.save_vote(connection, room.id, 0, round, student, letter, next(SEQUENCE))
@@ -56,7 +57,7 @@ def test_votes_hands_and_statuses_count_once_and_expire_with_the_room(database, 
         assert polls.find_vote(connection, room.id, 0, 1, "ada") == "A"
         assert activities.count_statuses(connection, room.id, 0, NOW).lost_now == 2
 
-        assert rooms.delete_expired(connection, room.expires_at) == 1
+        rooms.delete(connection, room.id)
         assert polls.count_votes(connection, room.id, 0).rounds == {}
 
 
@@ -111,7 +112,7 @@ def test_changing_and_clearing_one_room_leaves_other_rooms_and_items_alone(datab
         rooms.save_state(connection, room, replace(room.state, phase="showing"), NOW)
         rooms.save_settings(connection, room.id, is_locked=True, is_blank=True)
         rooms.reset_access(connection, room.id)
-        polls.delete_votes(connection, room.id, 0)
+        polls.delete_votes(connection, room.id, 0, 1)
         activities.delete_statuses(connection, room.id, 0)
 
         assert rooms.find(connection, other.id, NOW) == other

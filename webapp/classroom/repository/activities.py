@@ -38,14 +38,25 @@ def delete_statuses(connection: Connection, room_id: str, item: int) -> None:
     connection.execute("DELETE FROM activity_statuses WHERE room_id = ? AND item = ?", (room_id, item))
 
 
+def replace_with_counts(connection: Connection, room_id: str) -> None:
+    """Replace a room's statuses with counts that identify nobody, which `count_statuses` also reads."""
+    connection.execute(
+        "INSERT INTO status_counts (room_id, item, status, students) SELECT room_id, item, status, count(*)"
+        " FROM activity_statuses WHERE room_id = ? GROUP BY room_id, item, status",
+        (room_id,),
+    )
+    connection.execute("DELETE FROM activity_statuses WHERE room_id = ?", (room_id,))
+
+
 def count_statuses(connection: Connection, room_id: str, item: int, now: int) -> ActivityCounts:
     """Count the students with each status in the work period of a plan item."""
     counts: dict[str, int] = {}
     passed: dict[str, int] = {}
     for status, total, recent in connection.execute(
         "SELECT status, count(*), count(CASE WHEN reported_at > ? THEN 1 END) FROM activity_statuses"
-        " WHERE room_id = ? AND item = ? GROUP BY status",
-        (now - LOST_S, room_id, item),
+        " WHERE room_id = ? AND item = ? GROUP BY status"
+        " UNION ALL SELECT status, students, 0 FROM status_counts WHERE room_id = ? AND item = ?",
+        (now - LOST_S, room_id, item, room_id, item),
     ):
         if status in STATUSES:
             counts[status] = total

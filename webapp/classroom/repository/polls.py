@@ -19,9 +19,23 @@ def save_vote(
     )
 
 
-def delete_votes(connection: Connection, room_id: str, item: int) -> None:
-    """Delete the students' votes in both rounds of a poll. Raised hands stay."""
-    connection.execute("DELETE FROM votes WHERE room_id = ? AND item = ?", (room_id, item))
+def delete_votes(connection: Connection, room_id: str, item: int, round: int) -> None:
+    """Delete the students' votes in one round of a poll. Raised hands stay."""
+    connection.execute("DELETE FROM votes WHERE room_id = ? AND item = ? AND round = ?", (room_id, item, round))
+
+
+def replace_with_counts(connection: Connection, room_id: str) -> None:
+    """Replace a room's votes with counts that identify nobody. `count_votes` returns the same as before."""
+    connection.execute(
+        "INSERT INTO vote_counts (room_id, item, first_letter, second_letter, students)"
+        " SELECT room_id, item, first_letter, second_letter, count(*) FROM ("
+        "   SELECT room_id, item, max(CASE WHEN round = 1 THEN letter ELSE '' END) AS first_letter,"
+        "   max(CASE WHEN round = 2 THEN letter ELSE '' END) AS second_letter"
+        "   FROM votes WHERE room_id = ? GROUP BY room_id, item, student"
+        " ) AS ballots GROUP BY room_id, item, first_letter, second_letter",
+        (room_id,),
+    )
+    connection.execute("DELETE FROM votes WHERE room_id = ?", (room_id,))
 
 
 def find_vote(connection: Connection, room_id: str, item: int, round: int, student: str) -> str | None:
@@ -50,19 +64,23 @@ def find_hands(connection: Connection, room_id: str, item: int, round: int) -> d
 
 
 def count_votes(connection: Connection, room_id: str, item: int) -> Tally:
-    """Count the votes and raised hands of a poll."""
+    """Count the votes and raised hands of a poll, including votes that have been replaced with counts."""
+    in_poll = "WHERE room_id = ? AND item = ?"
     rounds: dict[int, Counter[str]] = {}
     for round, letter, count in connection.execute(
-        "SELECT round, letter, count(*) FROM votes WHERE room_id = ? AND item = ? GROUP BY round, letter"
-        " UNION ALL SELECT round, letter, hands FROM raised_hands WHERE room_id = ? AND item = ?",
-        (room_id, item, room_id, item),
+        f"SELECT round, letter, count(*) FROM votes {in_poll} GROUP BY round, letter"
+        f" UNION ALL SELECT round, letter, hands FROM raised_hands {in_poll}"
+        f" UNION ALL SELECT 1, first_letter, students FROM vote_counts {in_poll} AND first_letter <> ''"
+        f" UNION ALL SELECT 2, second_letter, students FROM vote_counts {in_poll} AND second_letter <> ''",
+        (room_id, item) * 4,
     ):
         rounds.setdefault(round, Counter())[letter] += count
     changes = connection.execute(
         "SELECT earlier.letter, later.letter, count(*) FROM votes AS earlier"
-        " JOIN votes AS later USING (room_id, item, student)"
-        " WHERE room_id = ? AND item = ? AND earlier.round = 1 AND later.round = 2"
-        " GROUP BY earlier.letter, later.letter ORDER BY earlier.letter, later.letter",
-        (room_id, item),
+        f" JOIN votes AS later USING (room_id, item, student) {in_poll} AND earlier.round = 1 AND later.round = 2"
+        " GROUP BY earlier.letter, later.letter"
+        f" UNION ALL SELECT first_letter, second_letter, students FROM vote_counts {in_poll}"
+        " AND first_letter <> '' AND second_letter <> '' ORDER BY 1, 2",
+        (room_id, item) * 2,
     )
     return Tally(rounds, Counter({(before, after): count for before, after, count in changes}))

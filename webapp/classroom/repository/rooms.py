@@ -1,7 +1,8 @@
 """Rooms and the students who have joined them. Times are Unix seconds."""
 
 import secrets
-from dataclasses import dataclass
+from collections.abc import Collection
+from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import Any
 
@@ -11,25 +12,29 @@ from webapp.db import Connection
 
 CODE_ALPHABET = "34679ACDEFHJKMNPQRTWXY"  # No two of these look alike on a projector.
 CODE_LENGTH = 6
-LIFETIME_S = 24 * 3600  # Counted from when a room opens, and again from when its class ends.
+DAY_S = 24 * 3600  # A class ends by itself this long after its latest move. Its links work for this long after it ends.
 PRESENT_S = 60  # A student counts as present for this long after their last request.
 
 _SELECT = (
-    "SELECT id, code, invite, instructor_hash, plan, state, version, is_locked, is_blank, moved_at, expires_at"
-    " FROM rooms WHERE expires_at > ?"
+    "SELECT id, code, invite, instructor_hash, plan, state, version, is_locked, is_blank, moved_at, expires_at,"
+    " opened_at, continued_at, continued_by FROM rooms"
 )
 _load_plan = lru_cache(maxsize=64)(Plan.from_json)
 
 
 @dataclass(frozen=True)
 class Room:
-    """A class in progress, or one that ended less than a day ago.
+    """A class in progress or a past one, at the time when it was read.
 
     `id` is unguessable and appears in the QR link, while `code` is short enough to type. `version` increases with
     every change that the instructor makes. `is_blank` blanks the projector.
 
     `invite` is empty until the instructor resets the room's access to shut someone out. That person already knows the
     ID, so from then on the QR link must also have the invite, which is a new random token.
+
+    `ends_at` is when the class ended, or when it will end unless it moves. A day later it `is_expired`: its code, join
+    link and remote links no longer work, and only its instructor can open it. `continued_at` is when a browser last
+    came in through the saved plan's link, and `continued_by` is the hash of that browser's token.
     """
 
     id: str
@@ -42,7 +47,11 @@ class Room:
     is_locked: bool
     is_blank: bool
     moved_at: int
-    expires_at: int
+    opened_at: int | None
+    ends_at: int
+    is_expired: bool
+    continued_at: int | None
+    continued_by: str
 
     @property
     def item(self) -> PlanItem:
@@ -66,35 +75,35 @@ class Attendance:
 
 
 def create(connection: Connection, plan: Plan, instructor_hash: str, now: int, saved_plan_id: str | None = None) -> str:
-    """Open a room in the lobby phase and return its ID. Also deletes expired rooms."""
-    delete_expired(connection, now)
+    """Open a room in the lobby phase and return its ID."""
     room_id = secrets.token_urlsafe(16)
-    values = (instructor_hash, saved_plan_id, plan.to_json(), State().to_json(), now, now + LIFETIME_S)
+    values = (instructor_hash, saved_plan_id, plan.to_json(), State().to_json(), now, now, now + 2 * DAY_S)
     while True:  # Retries only if the code is already taken.
         inserted = connection.execute(
-            "INSERT INTO rooms (id, code, instructor_hash, saved_plan_id, plan, state, moved_at, expires_at)"
-            " VALUES (?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT (code) DO NOTHING",
+            "INSERT INTO rooms (id, code, instructor_hash, saved_plan_id, plan, state, opened_at, moved_at, expires_at)"
+            " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT (code) DO NOTHING",
             (room_id, _generate_code(), *values),
         )
         if inserted.rowcount:
             return room_id
 
 
-def delete_expired(connection: Connection, now: int) -> int:
-    """Delete expired rooms with all their data, and return how many there were."""
-    return connection.execute("DELETE FROM rooms WHERE expires_at <= ?", (now,)).rowcount
+def delete(connection: Connection, room_id: str) -> None:
+    """Delete a room with all its data."""
+    connection.lock(f"room:{room_id}")
+    connection.execute("DELETE FROM rooms WHERE id = ?", (room_id,))
 
 
 def find(connection: Connection, room_id: str, now: int) -> Room | None:
-    """Return the room with this ID, unless it has expired."""
-    row = connection.execute(f"{_SELECT} AND id = ?", (now, room_id)).fetchone()
-    return _to_room(row) if row else None
+    """Return the room with this ID, however old it is."""
+    row = connection.execute(f"{_SELECT} WHERE id = ?", (room_id,)).fetchone()
+    return _to_room(row, now) if row else None
 
 
 def find_by_code(connection: Connection, code: str, now: int) -> Room | None:
     """Return the room with this code, unless it has expired."""
-    row = connection.execute(f"{_SELECT} AND code = ?", (now, code)).fetchone()
-    return _to_room(row) if row else None
+    row = connection.execute(f"{_SELECT} WHERE code = ? AND expires_at > ?", (code, now)).fetchone()
+    return _to_room(row, now) if row else None
 
 
 def find_and_hold(connection: Connection, room_id: str, now: int) -> Room | None:
@@ -111,34 +120,54 @@ def hold_at_version(connection: Connection, room_id: str, version: int) -> bool:
     return bool(connection.execute("SELECT 1 FROM rooms WHERE id = ? AND version = ?", (room_id, version)).fetchone())
 
 
-def list_rooms(connection: Connection, instructor_hash: str | None, now: int) -> list[Room]:
-    """Return the rooms of one instructor, or of all instructors for None, newest first."""
-    if instructor_hash:
-        rows = connection.execute(f"{_SELECT} AND instructor_hash = ? ORDER BY expires_at DESC", (now, instructor_hash))
-    else:
-        rows = connection.execute(f"{_SELECT} ORDER BY expires_at DESC", (now,))
-    return [_to_room(row) for row in rows]
+def has_rooms(connection: Connection, instructor_hash: str) -> bool:
+    """Return whether an instructor has any class, running or past."""
+    query = "SELECT 1 FROM rooms WHERE instructor_hash = ? LIMIT 1"
+    return connection.execute(query, (instructor_hash,)).fetchone() is not None
 
 
-def list_rooms_of_plan(connection: Connection, saved_plan_id: str, now: int) -> list[Room]:
-    """Return the rooms that were opened from a saved plan, newest first."""
-    query = f"{_SELECT} AND saved_plan_id = ? ORDER BY expires_at DESC"
-    return [_to_room(row) for row in connection.execute(query, (now, saved_plan_id))]
+def list_running(connection: Connection, instructor_hash: str | None, now: int) -> list[Room]:
+    """Return the running classes of one instructor, or of all instructors for None, most recently moved first."""
+    owned, owner = _filter_by_instructor(instructor_hash)
+    rows = connection.execute(f"{_SELECT} WHERE {owned} expires_at > ? ORDER BY expires_at DESC", (*owner, now + DAY_S))
+    return [_to_room(row, now) for row in rows]
 
 
-def versions(connection: Connection) -> dict[str, int]:
-    """Return the version of every room by ID."""
-    return dict(connection.execute("SELECT id, version FROM rooms").fetchall())
+def list_past(connection: Connection, instructor_hash: str | None, now: int, limit: int, offset: int = 0) -> list[Room]:
+    """Return a page of the ended classes of one instructor, or of all instructors for None, latest first."""
+    owned, owner = _filter_by_instructor(instructor_hash)
+    query = f"{_SELECT} WHERE {owned} expires_at <= ? ORDER BY expires_at DESC LIMIT ? OFFSET ?"
+    return [_to_room(row, now) for row in connection.execute(query, (*owner, now + DAY_S, limit, offset))]
+
+
+def list_continuable(connection: Connection, saved_plan_id: str, now: int) -> list[Room]:
+    """Return the classes that a saved plan's link continues: those that are running and have never been reset."""
+    query = (
+        f"{_SELECT} WHERE expires_at > ? AND invite = ''"
+        " AND saved_plan_id = (SELECT id FROM saved_plans WHERE id = ?) ORDER BY expires_at DESC"
+    )
+    return [_to_room(row, now) for row in connection.execute(query, (now + DAY_S, saved_plan_id))]
+
+
+def save_continuation(connection: Connection, room_id: str, browser: str, now: int) -> None:
+    """Record that the browser with this token hash has come in through the saved plan's link."""
+    connection.execute("UPDATE rooms SET continued_at = ?, continued_by = ? WHERE id = ?", (now, browser, room_id))
+
+
+def versions(connection: Connection, room_ids: Collection[str]) -> dict[str, int]:
+    """Return the version of each of these rooms by ID. There must be at least one."""
+    query = f"SELECT id, version FROM rooms WHERE id IN ({', '.join('?' for _ in room_ids)})"
+    return dict(connection.execute(query, tuple(room_ids)).fetchall())
 
 
 def save_state(connection: Connection, room: Room, state: State, now: int) -> bool:
     """Store a new state and unblank the projector. Returns False, changing nothing, if `room.version` is stale."""
-    expires_at = now + LIFETIME_S if state.phase == "ended" else room.expires_at
+    ends_at = now if state.phase == "ended" else now + DAY_S
     connection.lock(f"room:{room.id}")
     updated = connection.execute(
         "UPDATE rooms SET state = ?, moved_at = ?, expires_at = ?, is_blank = FALSE, version = version + 1"
         " WHERE id = ? AND version = ?",
-        (state.to_json(), now, expires_at, room.id, room.version),
+        (state.to_json(), now, ends_at + DAY_S, room.id, room.version),
     )
     if not updated.rowcount:
         return False
@@ -170,10 +199,11 @@ def reset_access(connection: Connection, room_id: str) -> None:
     while connection.execute("SELECT 1 FROM rooms WHERE code = ?", (code,)).fetchone():
         code = _generate_code()
     connection.execute(
-        "UPDATE rooms SET code = ?, invite = ?, is_locked = FALSE, version = version + 1 WHERE id = ?",
+        "UPDATE rooms SET code = ?, invite = ?, is_locked = FALSE, continued_at = NULL, version = version + 1"
+        " WHERE id = ?",
         (code, secrets.token_urlsafe(9), room_id),
     )
-    connection.execute("DELETE FROM students WHERE room_id = ?", (room_id,))
+    remove_students(connection, room_id)
     connection.notify(room_id)
 
 
@@ -188,6 +218,11 @@ def add_student(connection: Connection, room_id: str, student: str, now: int) ->
         "INSERT INTO students (room_id, student, seen_at) VALUES (?, ?, ?) ON CONFLICT (room_id, student) DO NOTHING",
         (room_id, student, now),
     )
+
+
+def remove_students(connection: Connection, room_id: str) -> None:
+    """Remove all of a room's students. Their votes and statuses stay."""
+    connection.execute("DELETE FROM students WHERE room_id = ?", (room_id,))
 
 
 def mark_present(connection: Connection, room_id: str, student: str, now: int) -> bool:
@@ -208,22 +243,53 @@ def count_students(connection: Connection, room_id: str, now: int) -> Attendance
     return Attendance(*connection.execute(query, (now - PRESENT_S, room_id)).fetchone())
 
 
+def count_joined(connection: Connection, room_id: str) -> int:
+    """Return how many students took part: those in the room, and removed ones who have a vote or a status.
+
+    The result is never less than at the latest `keep_attendance`.
+    """
+    query = (
+        "SELECT joined, (SELECT count(*) FROM (SELECT student FROM students WHERE room_id = ?"
+        " UNION SELECT student FROM votes WHERE room_id = ?"
+        " UNION SELECT student FROM activity_statuses WHERE room_id = ?) AS everyone) FROM rooms WHERE id = ?"
+    )
+    return max(connection.execute(query, (room_id,) * 4).fetchone() or (0,))
+
+
+def keep_attendance(connection: Connection, room_id: str) -> None:
+    """Store the result of `count_joined`, so that it survives removing the students."""
+    connection.execute("UPDATE rooms SET joined = ? WHERE id = ?", (count_joined(connection, room_id), room_id))
+
+
+def _filter_by_instructor(instructor_hash: str | None) -> tuple[str, tuple[str, ...]]:
+    return ("instructor_hash = ? AND", (instructor_hash,)) if instructor_hash else ("", ())
+
+
 def _generate_code() -> str:
     return "".join(secrets.choice(CODE_ALPHABET) for _ in range(CODE_LENGTH))
 
 
-def _to_room(row: tuple[Any, ...]) -> Room:
-    room_id, code, invite, instructor_hash, plan, state, version, is_locked, is_blank, moved_at, expires_at = row
+def _to_room(row: tuple[Any, ...], now: int) -> Room:
+    room_id, code, invite, instructor_hash, plan, state_json, version, is_locked, is_blank, *history = row
+    moved_at, expires_at, opened_at, continued_at, continued_by = history
+    state = State.from_json(state_json)
+    ends_at = moved_at if state.phase == "ended" else moved_at + DAY_S
+    if ends_at <= now:  # Nothing has to run at that moment: the class has ended for whoever reads it afterward.
+        state = replace(state, phase="ended", ending=None)
     return Room(
         id=room_id,
         code=code,
         invite=invite,
         instructor_hash=instructor_hash,
         plan=_load_plan(plan),
-        state=State.from_json(state),
+        state=state,
         version=version,
         is_locked=bool(is_locked),
         is_blank=bool(is_blank),
         moved_at=moved_at,
-        expires_at=expires_at,
+        opened_at=opened_at,
+        ends_at=ends_at,
+        is_expired=expires_at <= now,
+        continued_at=continued_at,
+        continued_by=continued_by,
     )

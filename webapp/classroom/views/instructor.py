@@ -1,6 +1,7 @@
 """The instructor's pages: choosing a plan, controlling a room, and its report."""
 
 import re
+from datetime import UTC, datetime
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -20,7 +21,8 @@ from webapp.classroom import (
     service,
 )
 from webapp.classroom.poll_results import View
-from webapp.classroom.repository.rooms import Room
+from webapp.classroom.repository import retention
+from webapp.classroom.repository.rooms import DAY_S, Room
 from webapp.classroom.views._editor import parse_or_show_editor
 from webapp.classroom.views._forms import (
     VIEWS,
@@ -51,6 +53,22 @@ bp.add_app_template_global(service.next_sequence)
 PLAN_PAGE = re.compile(r"/teach/plans/[\w?=-]+", re.ASCII)
 MAX_HANDS = 1_000
 MAX_SITE_LENGTH = 200
+PAST_CLASSES_ON_TEACH = 5
+PAST_CLASSES_PER_PAGE = 25
+MAX_PAGE = 100_000
+
+bp.add_app_template_global(MAX_HANDS, "MAX_HANDS")
+
+
+@bp.app_template_filter()
+def utc_time(unix_s: int) -> datetime:
+    return datetime.fromtimestamp(unix_s, UTC)
+
+
+@bp.app_template_global()
+def kept_until(room: Room) -> int:
+    """Return the Unix time after which `queue-lab prune` deletes a class."""
+    return room.ends_at + retention.KEPT_DAYS * DAY_S
 
 
 @bp.get("/teach")
@@ -61,10 +79,21 @@ def index() -> str:
         "may_teach": auth.may_teach(),
     }
     if auth.may_teach():
-        instructor = None if auth.is_class_laptop() else auth.read_identity(auth.INSTRUCTOR_COOKIE)
+        instructor = _listed_instructor()
         context["saved"] = _summarize({plan.id: plan.text for plan in plan_library.list_saved(instructor)})
-        context["rooms"] = service.list_rooms(instructor)
+        context["rooms"] = service.list_running(instructor)
+        context |= _page_of_past_classes(1, PAST_CLASSES_ON_TEACH)
+        if instructor and (context["saved"] or context["rooms"] or context["past_rooms"]):
+            service.identify_instructor()  # This renews the cookie that lists them.
     return render_template("classroom/teach.html", **context)
+
+
+@bp.get("/teach/classes")
+def list_past_classes() -> str:
+    plan_library.require_instructor()
+    validate_query({"page": ()})
+    page = read_integer("page", 1, MAX_PAGE, default="1", fields=request.args)
+    return render_template("classroom/past_classes.html", page=page, **_page_of_past_classes(page))
 
 
 @bp.post("/teach/sign-in")
@@ -135,8 +164,8 @@ def open_room() -> Response:
 
 @bp.get("/teach/<room_id>/<any(speaker, projector, remote):view>")
 def show(room_id: str, view: View) -> str | Response:
-    room = _get_controlled_room(room_id)
-    if room.has_ended and view != "projector":
+    room = _get_kept_room(room_id)
+    if room.is_expired or (room.has_ended and view != "projector"):
         return redirect(url_for(".show_report", room_id=room.id))
     fragments = rendering.render_fragments(room.id, view)
     return render_template(f"classroom/{view}.html", room=room, view=view, fragments=fragments, **_links(room))
@@ -198,7 +227,10 @@ def record_hands(room_id: str) -> Response:
 
 @bp.route("/teach/<room_id>/pair", methods=["GET", "POST"])
 def pair(room_id: str) -> str | Response:
-    """Let another browser control the room, starting in `view`. The link's fragment keeps its token out of logs."""
+    """Let another browser control the room, starting in `view`. The link's fragment keeps its token out of logs.
+
+    The token is the room's remote token, or the ID of the saved plan that the class was started from.
+    """
     room = service.get_room(room_id)
     if request.method != "POST":
         view = validate_choice("view", VIEWS) or "remote"
@@ -206,21 +238,40 @@ def pair(room_id: str) -> str | Response:
     validate_form("token", "view")
     view = read_choice("view", VIEWS, default="remote")
     require_cookies("open the link again", link("/"))
-    if not auth.pair_remote(room, read_link_token()):
-        abort(403, "This link is incomplete or has been replaced. Get it from the speaker window again.")
+    token = read_link_token()
+    if not (auth.pair_remote(room, token) or service.continue_from_plan(room, token)):
+        abort(403, "This link is incomplete or no longer works. Get a new one from the speaker window.")
     return redirect(url_for(".show", room_id=room.id, view=view), 303)
 
 
 @bp.get("/teach/<room_id>/report")
 def show_report(room_id: str) -> str:
-    room = _get_controlled_room(room_id)
-    joined = service.take_snapshot(room.id).attendance.joined
-    return render_template("classroom/report.html", room=room, joined=joined, reports=service.get_report(room))
+    room = _get_kept_room(room_id)
+    if auth.is_owner(room):
+        service.identify_instructor()  # This renews the cookie, which has to last as long as the report.
+    return render_template(
+        "classroom/report.html",
+        room=room,
+        joined=service.count_joined(room),
+        reports=service.get_report(room),
+        is_yours=auth.may_delete(room),
+    )
+
+
+@bp.post("/teach/<room_id>/delete")
+def delete_class(room_id: str) -> Response:
+    """Delete a class that has ended, with its report."""
+    room = service.get_kept_room(room_id)
+    if not auth.may_delete(room):
+        abort(403, "Only the instructor who started this class can delete it. Sign in on the Teach page first.")
+    validate_form()
+    service.delete_room(room)
+    return respond(url_for(".index", _anchor="past-classes"))
 
 
 @bp.get("/teach/<room_id>/report.csv")
 def download_report(room_id: str) -> Response:
-    data = report.to_csv(service.get_report(_get_controlled_room(room_id)))
+    data = report.to_csv(service.get_report(_get_kept_room(room_id)))
     headers = {"Content-Disposition": 'attachment; filename="queue-lab-class.csv"'}
     return Response(data, mimetype="text/csv", headers=headers)
 
@@ -228,7 +279,7 @@ def download_report(room_id: str) -> Response:
 @bp.get("/teach/<room_id>/handout")
 def handout(room_id: str) -> str:
     """List the plan's items with links to `site`, where students can find Queue Lab after the class."""
-    room = _get_controlled_room(room_id)
+    room = _get_kept_room(room_id)
     validate_query({"site": ()})
     site = request.args.get("site", "").strip().rstrip("/") or join_links.find_origins()[0] + link("")
     if not site.startswith(("http://", "https://")) or len(site) > MAX_SITE_LENGTH:
@@ -237,16 +288,39 @@ def handout(room_id: str) -> str:
     return render_template("classroom/handout.html", plan=room.plan, site=site, qr_svg=join_links.qr_svg)
 
 
+def _listed_instructor() -> str | None:
+    """Return the token hash whose classes and plans this browser lists. The class laptop lists everyone's."""
+    return None if auth.is_class_laptop() else auth.read_identity(auth.INSTRUCTOR_COOKIE)
+
+
+def _page_of_past_classes(page: int, size: int = PAST_CLASSES_PER_PAGE) -> dict[str, Any]:
+    found = service.list_past(_listed_instructor(), size + 1, (page - 1) * size)
+    return {"past_rooms": found[:size], "has_older": len(found) > size}
+
+
 def _get_controlled_room(room_id: str) -> Room:
-    room = service.get_room(room_id)
+    return _require_control(service.get_room(room_id))
+
+
+def _get_kept_room(room_id: str) -> Room:
+    return _require_control(service.get_kept_room(room_id))
+
+
+def _require_control(room: Room) -> Room:
+    if room.has_ended and not auth.may_control(room):
+        abort(
+            403,
+            "This class has ended, and only the instructor who started it can open its report. If you started it in "
+            "this browser, sign in again on the Teach page.",
+        )
     if not auth.may_control(room):
         abort(
             403,
             "Only the instructor of this class can do this. If you started it in this browser, sign in again on the "
-            "Teach page. To move it here, use the link under “Continue on another computer” in the speaker window, "
-            "or open the saved plan's link.",
+            "Teach page. To move it here, use the link under “Continue on another computer” in the speaker window.",
         )
-    auth.issue_pass(room)
+    if not room.has_ended:  # Opening an old report mustn't replace the pass of a running class.
+        auth.issue_pass(room)
     return room
 
 
