@@ -4,7 +4,7 @@ A schedule is a sequence of operations, such as enqueue, claim or advance the cl
 which applies a schedule to both the submitted code and a model of the correct behavior and compares them in a `Trace`.
 Half of the random schedules interleave two instances of the submitted code, which exposes shared global state.
 
-The result is deterministic, even if the code uses the `random` module, unless it reads the real clock or the
+The result is deterministic, even if the code uses the `random` module, unless it reads the clock or the
 operating system's randomness.
 """
 
@@ -12,18 +12,16 @@ import contextlib
 import io
 import logging
 import random
-import sys
 import traceback
-import types
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import chain
 from typing import Any, NoReturn
 
 from lessons.authoring.learner_code import TimedCode
+from lessons.authoring.learner_process import FILENAME, LearnerProcess, compile_answer
+from lessons.authoring.learner_process import Crash as Crash
 
-FILENAME = "exercise.py"
-MODULE_NAME = "exercise"
 RANDOM_SCHEDULES = 300
 MAX_FAILURES_TO_SHRINK = 10
 MAX_OUTPUT_CHARS = 2_000
@@ -32,10 +30,6 @@ CRASHED = "the process crashed"
 
 Operation = tuple[Any, ...]  # (name, *arguments)
 Schedule = tuple[Operation, ...]
-
-
-class Crash(BaseException):
-    """A simulated process crash. It extends BaseException so that `except Exception` can't survive it."""
 
 
 class Mismatch(BaseException):
@@ -123,22 +117,28 @@ class Trace:
 
 
 class Submission:
-    """A callable proxy for the function or class that the learner wrote."""
+    """A callable proxy for the function or class that the learner wrote, in its current `process`."""
 
     def __init__(self, code: TimedCode, name: str) -> None:
         self._code = code
         self._name = name
-        self.restart()
+        self._start(0)
 
     def __call__(self, *args: Any) -> Any:
         return self._target(*args)
 
-    def restart(self) -> None:
-        """Simulate a process restart by executing the code in a fresh module."""
-        module = types.ModuleType(MODULE_NAME)
-        sys.modules[MODULE_NAME] = module  # dataclasses look up their module
-        self._code.execute(module.__dict__)
-        self._target: Any = getattr(module, self._name, None)
+    def restart(self) -> list[str]:
+        """Replace the process with a new one, and return the old one's notes for the log.
+
+        Call this after every crash. Two instances share the process, so neither may keep an object from the old one.
+        """
+        ended = self.process
+        self._start(ended.number + 1)
+        return ended.notes
+
+    def _start(self, number: int) -> None:
+        self.process = LearnerProcess(self._code, number)
+        self._target: Any = getattr(self.process.module, self._name, None)
         if not callable(self._target):
             raise Mismatch(f"a function or class named {self._name}", f"{self._name} is not defined")
 
@@ -172,7 +172,7 @@ def check_submission(
     `on_progress` is called before each schedule, so that the caller can tell a slow machine from an infinite loop.
     Raises SyntaxError if `source` doesn't compile.
     """
-    code = TimedCode(source, FILENAME, MAX_LOOP_S)
+    code = compile_answer(source, MAX_LOOP_S)
     stuck: Verdict | None = None
 
     def run(schedule: Schedule) -> Verdict | None:

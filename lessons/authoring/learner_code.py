@@ -57,12 +57,12 @@ class TimedCode:
     rather than a count, because a loop that logs is slow. Raises SyntaxError if `source` doesn't compile.
     """
 
-    def __init__(self, source: str, filename: str, limit_s: float) -> None:
+    def __init__(self, source: str | ast.Module, filename: str, limit_s: float) -> None:
         self.endless_loop: EndlessLoop | None = None
         """The first loop that was stopped. It is kept here because the file's own code may catch the exception."""
         self._limit_s = limit_s
-        tree = _AddLoopTimers().visit(ast.parse(source, filename))
-        self._code: CodeType = compile(tree, filename, "exec")
+        tree = ast.parse(source, filename) if isinstance(source, str) else source
+        self._code: CodeType = compile(_AddLoopTimers().visit(tree), filename, "exec")
 
     def execute(self, names: dict[str, object]) -> None:
         """Run the file with `names` as its globals."""

@@ -16,6 +16,8 @@ EDGE_CASES: list[Schedule] = [
     (("create", 1_000, 60_000), ("delay", 2_000, 1.0)),
     (("create", 500, 500), ("delay", 1, 0.0), ("delay", 9, 1.0)),
     (("create", 1_000, 20_000), ("create", 10, 40), ("delay", 4, 1.0)),
+    (("create", 1_000, 20_000), ("delay", 1, 0.0625)),
+    (("create", 10, 3_600_000), ("delay", 20, 0.5)),
 ]
 
 
@@ -38,6 +40,8 @@ def drive(submission: Submission, schedule: Schedule, trace: Trace) -> Iterator[
         nonlocal draws
         draws = 0
         ms = backoff(attempt)
+        if not isinstance(ms, int):
+            return f"{ms!r}, which has the type {type(ms).__name__} instead of int"
         if draws != 1:
             return f"{ms} ms, but random() was called {draws} times instead of once"
         return f"{ms} ms"

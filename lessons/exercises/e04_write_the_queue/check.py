@@ -6,7 +6,7 @@ accepts anything in between. These choices are open, because real queues differ 
 - which ready job goes first, and whether a job is ready at the exact millisecond when its lease or delay ends
 - whether an expired lease is followed by the backoff, and a second one by a cooldown, as in the hardened queue
 - whether a crash makes the next retry delay longer
-- whether a job with no attempts left is dead-lettered at once, or when it would have been delivered again
+- whether a job whose last attempt crashed is dead-lettered when its lease ends, or when it would be delivered again
 - whether a late `ack` or `fail` is accepted, ignored or refused with an exception
 """
 
@@ -340,8 +340,7 @@ class Referee:
                 self.trace.fail(f"one dead letter for {job.id}", f"{job.id} is in self.dead {len(copies)} times")
             if copies and job.state != "dead":
                 self._accept_dead_letter(job, copies[0])
-            if not copies and (job.state == "dead" or job.is_permanent):
-                reason = "a dead letter waits for an operator" if job.state == "dead" else "its error is permanent"
+            if not copies and (reason := self._why_dead_by_now(job)):
                 self.trace.fail(f"{job.id} is in self.dead, because {reason}", f"{job.id} isn't in self.dead")
 
     def _accept_dead_letter(self, job: JobModel, letter: Any) -> None:
@@ -373,6 +372,15 @@ class Referee:
             return f"its {job.waits_for} lasts until t={seconds(job.earliest_ms)} s"
         if self._is_exhausted(job):
             return "it has no attempts left"
+        return None
+
+    def _why_dead_by_now(self, job: JobModel) -> str | None:
+        if job.state == "dead":
+            return "a dead letter waits for an operator"
+        if job.is_permanent:
+            return "its error is permanent"
+        if job.last_error and self._is_exhausted(job):
+            return "fail reported an error on its last attempt"
         return None
 
     def _why_not_dead(self, job: JobModel) -> str | None:

@@ -18,6 +18,14 @@ MISTAKES = {
         "built-in round": ("return round_half_up(", "return round(", 2),
         "extra random call": ("return round_half_up(", "random(); return round_half_up(", 2),
         "float overflow": ("base_ms * 2 **", "base_ms * 2.0 **", 2),
+        "a string": (
+            "return round_half_up(random() * max_delay_ms)",
+            "return str(round_half_up(random() * max_delay_ms))",
+            2,
+        ),
+        "a float": ("round_half_up(random() * max_delay_ms)", "(random() * max_delay_ms + 0.5) // 1", 2),
+        "stops doubling early": ("2 ** (attempt - 1)", "2 ** min(attempt - 1, 10)", 2),
+        "rounded fraction": ("random() * max", "round(random(), 2) * max", 2),
     },
     "sms-consumer": {
         "recorded before sending": (
@@ -26,6 +34,8 @@ MISTAKES = {
             2,
         ),
         "deduplicated by order": ("message.id", "str(message.order_id)", 2),
+        "deduplicated by hash": ("message.id", "hash(message.id)", 4),
+        "deduplicated by address": ("message.id", "id(message.id)", 3),
         "set lost on restart": ("self.processed = processed", "self.processed = set()", 3),
         "only the last ID is kept": ("self.processed.add(", "self.processed.clear(); self.processed.add(", 3),
         "set shared between instances": ("self.processed = processed", "SmsConsumer.processed = processed", 3),
@@ -88,6 +98,7 @@ def test_programs_run_and_solution_prints_the_expected_output(slug, capsys):
         "id, phone, order_id = message",
         "message = OrderShipped(**message._asdict())",
         "assert repr(message) == repr(OrderShipped(*message))",
+        "assert isinstance(message, OrderShipped)",
     ],
 )
 def test_sms_consumer_gets_the_named_tuple_that_the_starter_declares(line):
@@ -96,6 +107,43 @@ def test_sms_consumer_gets_the_named_tuple_that_the_starter_declares(line):
 
     assert source != solution
     assert check("sms-consumer", source).solved
+
+
+def check_sms(*lines):
+    """Check a consumer whose lines replace the sending and the recording. `send()` sends the SMS."""
+    start, _, _ = exercises.exercise("sms-consumer").code.solution.partition("        self.send_sms(message")
+    send = 'send = lambda: self.send_sms(message.phone, f"Order {message.order_id} is on its way")'
+    body = "".join(f"        {line}\n" for line in (send, *lines, 'return "sent"'))
+    return check("sms-consumer", f"{start}{body}import contextlib, threading\nLOCK = threading.Lock()")
+
+
+@pytest.mark.parametrize(
+    ("lines", "note"),
+    [
+        (["try: send()", "except: self.processed.remove(message.id); raise"], "the except block on line 27"),
+        (["try: send()", "except BaseException: self.processed.remove(message.id); raise"], "the except block"),
+        (["ok = False", "try: send(); ok = True", "finally: ok or self.processed.remove(message.id)"], "the finally"),
+        (["with contextlib.ExitStack() as undo:", "    undo.callback(self.processed.remove, message.id)",
+          "    send(); undo.pop_all()"], "the process crashes"),
+    ],
+)  # fmt: skip
+def test_sms_consumer_cannot_take_back_an_id_after_a_crash(lines, note):
+    verdict = check_sms("self.processed.add(message.id)", *lines)
+
+    assert (verdict.expected, verdict.got) == ("sent", "duplicate, skipped")
+    assert note in " ".join(verdict.steps)
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        ["with LOCK:", "    send()", "    self.processed |= {message.id}"],
+        ["try: send()", "except: print('failed'); raise", "else: self.processed.add(message.id)", "finally: print()"],
+        ["self.processed.add(f'started {message.id}')", "send()", "self.processed.add(message.id)"],
+    ],
+)
+def test_sms_consumer_may_have_locks_handlers_and_records_of_its_own(lines):
+    assert check_sms(*lines).solved
 
 
 def test_every_exercise_has_a_task_hints_and_an_explanation():

@@ -48,10 +48,6 @@ RIGHT = {
     "late ack removes a dead letter": (ACK, f"{ACK}; self.dead = [job for job in self.dead if job.id != token]"),
     "backoff after a crash": (LEASE, f"{LEASE} + {DELAY}"),
     "backoff called twice in fail": (END_LEASE, f"{END_LEASE}; job.run_at_ms = self.clock.now() + {DELAY}"),
-    "limit checked only in claim": (
-        *(FAIL_LIMIT, "permanent", END_LEASE, f"{END_LEASE}; {ERROR}"),
-        *(EXPIRED, "self.dead_letter(job, job.last_error)"),
-    ),
     "no error for a crash": (EXPIRED, "self.dead_letter(job, None)"),
     "longer error": (ERROR, "job.last_error = f'gave up after {job.attempts} attempts: {error}'"),
     "newest dead letter first": (KEEP, "self.dead.insert(0, job)"),
@@ -170,6 +166,15 @@ WRONG = {
         CLAIM_LIMIT, CLAIM_LIMIT.replace("job.attempts", "job.attempts - job.errors"),
     )),
     "permanent ignored": (3, ("permanent or ", "")),
+    "limit checked only in claim": (3, (
+        FAIL_LIMIT, "permanent", END_LEASE, f"{END_LEASE}; {ERROR}",
+        EXPIRED, "self.dead_letter(job, job.last_error)",
+    )),
+    "last failure waits for the next claim, without a delay": (3, (
+        FAIL_LIMIT, "permanent", END_LEASE, f"{END_LEASE}; {ERROR}",
+        EXPIRED, "self.dead_letter(job, job.last_error)",
+        DELAY, f"{DELAY} if job.attempts < self.options.max_attempts else 0",
+    )),
     "no limit": (3, ("self.options.max_attempts", "10**6")),
     "crashes not limited, as in the basic queue": (3, (CLAIM_LIMIT, "            if False:")),
     "one crash too many": (3, (CLAIM_LIMIT, CLAIM_LIMIT.replace(">=", ">"))),

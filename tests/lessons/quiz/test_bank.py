@@ -104,7 +104,7 @@ def test_a_failure_policy_must_retry_every_5xx_status(status):
 @pytest.mark.parametrize(
     ("name", "ours", "theirs"),
     [
-        ("write-failure-policy", "transient =", "import http; status = http.HTTPStatus(status); transient ="),
+        ("write-failure-policy", "status >= 500", "str(status).startswith('5')"),
         ("write-version-check", "] = update", '] = {"price": update["price"], "version": update["version"]}'),
         ("write-version-check", "> current", ">= current"),
     ],
