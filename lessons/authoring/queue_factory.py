@@ -1,5 +1,6 @@
 """Build the queue that a scenario runs on."""
 
+from itertools import count
 from typing import Any
 
 from lessons.authoring import params
@@ -34,5 +35,7 @@ def make_queue(
     check_name(kind, QUEUE_KINDS, "kind of queue")
     options = QueueOptions(max_attempts=max_attempts, visibility_ms=lease_ms, backoff=backoff)
     if kind == "hardened":
-        return recorder.watch(HardenedQueue(recorder.clock, options, policy or Policy()), name)
+        numbers = count(1)  # The queue's own IDs are random, and a run must repeat exactly.
+        queue = HardenedQueue(recorder.clock, options, policy or Policy(), new_id=lambda: f"job-{next(numbers)}")
+        return recorder.watch(queue, name)
     return recorder.watch(JobQueue(recorder.clock, options), name)

@@ -224,6 +224,10 @@ def _walk_definitions(body: list[ast.stmt], prefix: str = "") -> Iterator[tuple[
 
 
 def _line_numbers(node: ast.stmt) -> range:
-    """Return the lines that a definition covers, including its decorators."""
-    first = min(part.lineno for part in (node, *getattr(node, "decorator_list", ())))
+    """Return the lines that a definition covers, including its decorators.
+
+    A decorator from the reference's `checks` module is left out, because it would distract from the listing's idea.
+    """
+    decorators = [part for part in getattr(node, "decorator_list", ()) if not ast.unparse(part).startswith("checks.")]
+    first = min(part.lineno for part in (node, *decorators))
     return range(first, (node.end_lineno or node.lineno) + 1)

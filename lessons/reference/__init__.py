@@ -14,6 +14,7 @@ A good reading order:
     idempotent_consumer   how to handle a message that is delivered twice
     outbox                how to save data and publish a message atomically
     fan_out               how to deliver one event to several subscribers
+    checks                how the relay and fan-out refuse to lose an event
     shop                  the finished shop, which puts the parts together
     demo                  a short story that runs the shop
     hardened_queue        the queue again, with its failure modes fixed

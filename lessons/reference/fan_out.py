@@ -4,6 +4,7 @@ With a queue each, subscribers fail and retry independently. A slow one still de
 others if their workers take turns in one thread, as they do in shop.py.
 """
 
+from . import checks
 from .job_queue import Payload
 from .outbox import Broker
 
@@ -18,6 +19,7 @@ class FanOut:
         """Give `queue` a copy of every event from now on."""
         self.queues[name] = queue
 
+    @checks.deliverable
     def enqueue(self, type: str, payload: Payload, id: str) -> None:
         """Enqueue one copy per subscriber, with an ID such as "order-1001-paid:email".
 

@@ -13,10 +13,10 @@ No transaction is open during a publish, so a slow queue never blocks checkout.
 """
 
 import json
-from collections.abc import Awaitable
 from dataclasses import dataclass
 
 from .backoff import Backoff, exponential_backoff
+from .checks import SyncQueue
 from .database import DB, require_autocommit, require_idle, transaction
 from .outbox import Broker, QueueUnreachable
 
@@ -89,13 +89,12 @@ def relay(
     row that is neither sent nor parked stays the same for minutes. To park it by hand,
     run `UPDATE outbox SET parked_at_ms = unixepoch() * 1000 WHERE id = ...`.
     """
+    queue = SyncQueue(queue)
     published = 0
     rows = claim_rows(db, now_ms, batch_size, claim_ms)
     for index, row in enumerate(rows):
         try:
-            result = queue.enqueue(row.type, json.loads(row.payload), row.event_id)
-            if isinstance(result, Awaitable):  # it never ran
-                raise TypeError("enqueue must not be async")
+            queue.enqueue(row.type, json.loads(row.payload), row.event_id)
         except QueueUnreachable:
             release_rows(db, rows[index:])
             raise
@@ -116,6 +115,8 @@ def relay(
 
 def claim_rows(db: DB, now_ms: int, batch_size: int, claim_ms: int) -> list[OutboxRow]:
     """Reserve the oldest rows that are ready for `claim_ms`, and return them."""
+    if batch_size < 1 or claim_ms < 1:
+        raise ValueError("batch_size and claim_ms must be 1 or more")
     require_idle(db)  # or it could publish a row that is later rolled back
     with transaction(db):
         rows = db.execute(

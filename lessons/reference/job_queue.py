@@ -56,6 +56,11 @@ class QueueOptions:
     visibility_ms: int  # the length of a lease, also called the visibility timeout
     backoff: Backoff
 
+    def __post_init__(self) -> None:
+        for name in ("max_attempts", "visibility_ms"):
+            if not getattr(self, name) >= 1:
+                raise ValueError(f"{name} must be 1 or more, got {getattr(self, name)}")
+
 
 class JobQueue:
     """An in-memory queue that delivers each job at least once."""

@@ -11,9 +11,10 @@ blocks the events behind it. hardened_outbox.py removes both limitations.
 import json
 from typing import Protocol
 
+from . import checks
 from .database import DB
 from .job_queue import Payload
-from .orders import Order, event_id
+from .orders import Order, event_id, to_json
 
 SCHEMA = """
 CREATE TABLE outbox (
@@ -23,6 +24,7 @@ CREATE TABLE outbox (
     payload  TEXT NOT NULL,  -- JSON
     sent_at  TEXT            -- NULL until published
 );
+CREATE INDEX unsent ON outbox (id) WHERE sent_at IS NULL;
 """
 
 
@@ -40,14 +42,16 @@ class QueueUnreachable(ConnectionError):
 def add_to_outbox(db: DB, type: str, order: Order) -> None:
     """Save an event. Call this in the transaction that changes the order.
 
-    Raises sqlite3.IntegrityError if the order already has an event of this type.
+    Raises sqlite3.IntegrityError if the order already has an event of this type,
+    and InvalidOrder if JSON would change the order.
     """
     db.execute(
         "INSERT INTO outbox (event_id, type, payload) VALUES (?, ?, ?)",
-        (event_id(type, order), type, json.dumps(dict(order))),
+        (event_id(type, order), type, to_json(order)),
     )
 
 
+@checks.sync_queue
 def relay(db: DB, queue: Broker) -> None:
     """Publish unsent events, oldest first."""
     for id, type, payload in unsent_messages(db):

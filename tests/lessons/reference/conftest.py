@@ -1,5 +1,6 @@
 import sqlite3
 from contextlib import closing
+from itertools import count
 
 import pytest
 
@@ -12,12 +13,18 @@ def options(max_attempts=5, visibility_ms=30_000, backoff=lambda attempt: 1_000)
     return QueueOptions(max_attempts, visibility_ms, backoff)
 
 
+def numbered_queue(clock, options, policy=None):
+    """Return a hardened queue whose IDs are the basic queue's, so that tests can compare the two."""
+    numbers = count(1)
+    return HardenedQueue(clock, options, policy or Policy(), new_id=lambda: f"job-{next(numbers)}")
+
+
 @pytest.fixture
 def clock():
     return ManualClock()
 
 
-@pytest.fixture(params=[JobQueue, HardenedQueue], ids=["basic", "hardened"])
+@pytest.fixture(params=[JobQueue, numbered_queue], ids=["basic", "hardened"])
 def make_queue(request, clock):
     """Build a queue from QueueOptions fields. A test that uses this runs once for each queue class."""
     return lambda **fields: request.param(clock, options(**fields))
@@ -30,7 +37,7 @@ def make_basic(clock):
 
 @pytest.fixture
 def make_hardened(clock):
-    return lambda max_attempts=5, **policy: HardenedQueue(clock, options(max_attempts), Policy(**policy))
+    return lambda max_attempts=5, **policy: numbered_queue(clock, options(max_attempts), Policy(**policy))
 
 
 @pytest.fixture

@@ -10,8 +10,9 @@ from random import Random
 import pytest
 
 from lessons.reference.clock import ManualClock
-from lessons.reference.hardened_queue import DeadLetterConflict, HardenedQueue, IdConflict, Policy
+from lessons.reference.hardened_queue import DeadLetterConflict, IdConflict, Policy
 from lessons.reference.job_queue import JobQueue, QueueOptions
+from tests.lessons.reference.conftest import numbered_queue
 
 LEASE_MS = 30
 STEPS = 150
@@ -212,7 +213,7 @@ def test_hardened_queue_matches_the_model(runs):
         clock = AdjustableClock()
         tokens = ["unknown"]
         settings = clock, random_options(random), random_policy(random)
-        queue = HardenedQueue(*settings)
+        queue = numbered_queue(*settings)
         model = ModelQueue(*settings)
         for _ in range(STEPS):
             clock.now_ms += random.choice([0, 0, 0, 0, 0, 1, 10, 29, 30, 30, -20])
@@ -246,7 +247,7 @@ def test_queues_agree_and_lose_nothing_when_no_failure_mode_is_triggered(runs):
         clock = ManualClock()
         options = random_options(random)
         basic = JobQueue(clock, options)
-        hardened = HardenedQueue(clock, options, Policy(cooldown_after=None, shared_attempt_limit=True))
+        hardened = numbered_queue(clock, options, Policy(cooldown_after=None, shared_attempt_limit=True))
         enqueued = acked = 0
         for _ in range(STEPS):
             clock.advance(random.choice([0, 1, 9, 10, 29, 30]))
