@@ -8,7 +8,8 @@ import json
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
-from urllib.parse import parse_qsl, urlsplit
+
+from lessons.authoring.address import Address
 
 
 @dataclass(frozen=True)
@@ -120,8 +121,8 @@ class PlanItem:
     @property
     def goals_url(self) -> str:
         """The URL that opens at the heading of the item's scene. Without it, a phone scrolls past the scene's goals."""
-        scene = dict(parse_qsl(urlsplit(self.url).query)).get("scene")
-        return f"{self.url}#{scene}" if scene else self.url
+        address = Address.parse(self.url)
+        return str(address.with_fragment(address.query.get("scene", "")))
 
     def url_at(self, step: int) -> str:
         """Return the URL of a step of this item, without the application's prefix."""
@@ -129,8 +130,8 @@ class PlanItem:
 
     def presenter_url_at(self, step: int) -> str:
         """Return the URL of a step in the presenter view. A crash vote's listing, at step 0, gives the first step."""
-        url = f"{self.url_at(max(step, 1))}&view=present"
-        return f"{url}&tab=settings" if self.is_puzzle else url
+        address = Address.parse(self.url_at(max(step, 1))).with_fields(view="present")
+        return str(address.with_fields(tab="settings") if self.is_puzzle else address)
 
     def with_crash(self, letter: str | None) -> "PlanItem":
         """Return a copy of this item that plays one option of its crash vote, or the item itself for None."""
@@ -173,8 +174,7 @@ def add_step(url: str, step: int, key_steps: Mapping[str, int]) -> str:
     if step == 0:
         return url
     name = next((name for name, number in key_steps.items() if number == step), step)
-    separator = "&" if "?" in url else "?"
-    return f"{url}{separator}step={name}"
+    return str(Address.parse(url).with_fields(step=name))
 
 
 def _load_item(data: dict[str, Any]) -> PlanItem:

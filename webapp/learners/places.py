@@ -3,13 +3,13 @@
 import re
 from urllib.parse import parse_qs, parse_qsl, urlsplit
 
+from lessons.authoring.address import VIEW_FIELDS
 from lessons.authoring.params import ValidationError
 from lessons.catalog import contents
 from lessons.simulation.recorder import STEP_LIMIT
 from webapp.http.exceptions import BadRequestError, NotFoundError
 from webapp.learners import curriculum
 from webapp.runs.query import list_query_fields, parse_view_url
-from webapp.stage.view_state import VIEW_FIELDS
 
 PLACE_PATTERN = re.compile(r"/[a-z0-9][a-z0-9/-]{0,80}(\?[!-~]{0,4000})?")
 

@@ -2,8 +2,8 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from urllib.parse import parse_qsl
 
+from lessons.authoring.address import Address
 from lessons.authoring.scenario import Run, step_after
 from webapp.stage import highlight
 from webapp.stage.templating import render
@@ -32,7 +32,7 @@ class CheckedRun:
         A step that doesn't exist means the last one. The paths in the links don't matter, because sanitize.js replaces
         them with the page's own.
         """
-        fields = dict(parse_qsl(query))
+        fields = {name: value for name, value in Address.parse(f"?{query}").fields if value}
         try:
             step = self.run.step_number(fields.get("step", "1"))
         except LookupError:

@@ -44,9 +44,9 @@ import re
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from functools import cache
-from urllib.parse import parse_qsl, urlsplit
 
 from lessons import ContentError
+from lessons.authoring.address import Address
 from lessons.authoring.mistakes import check_name, check_unique, located
 from lessons.catalog.excerpts import LESSONS, read_text, split_sections
 from lessons.catalog.queue_products import QueueProduct, products, questions
@@ -76,7 +76,7 @@ class RunLink:
 
     @property
     def in_playground(self) -> bool:
-        return urlsplit(self.url).path == "/playground"
+        return Address.parse(self.url).path == "/playground"
 
     @property
     def page_url(self) -> str:
@@ -85,7 +85,7 @@ class RunLink:
 
     @property
     def settings(self) -> dict[str, str]:
-        return dict(parse_qsl(urlsplit(self.url).query))
+        return Address.parse(self.url).query
 
 
 @dataclass(frozen=True)
@@ -120,7 +120,7 @@ class Cause:
 
     @property
     def chapter_slug(self) -> str:
-        return urlsplit(self.chapter_url).path.split("/")[1]
+        return Address.parse(self.chapter_url).chapter_slug
 
     @property
     def playground_runs(self) -> list[RunLink]:

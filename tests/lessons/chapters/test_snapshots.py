@@ -16,13 +16,13 @@ import pytest
 from syrupy.extensions.single_file import SingleFileSnapshotExtension, WriteMode
 
 from lessons.authoring import params
+from lessons.authoring.address import VIEW_FIELDS
 from lessons.authoring.scenario import Run
 from lessons.authoring.scenes import Scene
 from lessons.catalog import contents
 from lessons.simulation.durations import format_duration
 from tests.lessons.chapters.helpers import button_presses, combinations, variants
 from webapp.stage.svg import describe_box, describe_connections
-from webapp.stage.view_state import VIEW_FIELDS
 
 LINK = re.compile(r"\[([^\]]*)\]\(([^)]*)\)")
 MAX_LISTED_STEPS = 60

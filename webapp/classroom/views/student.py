@@ -1,11 +1,10 @@
 """The student's pages: joining a class, following it and voting."""
 
-from urllib.parse import urlsplit
-
 from flask import Blueprint, abort, current_app, redirect, render_template, request, url_for
 from werkzeug import Response
 
 from lessons.authoring import params
+from lessons.authoring.address import Address
 from webapp.classroom import auth, rendering, service
 from webapp.classroom.models import Plan, PlanItem
 from webapp.classroom.repository.rooms import Room
@@ -132,7 +131,7 @@ def _work_statuses(item: PlanItem, path: str) -> set[str]:
     done = wanted.intersection(completed)
 
     statuses = done.intersection(item.rounds)  # The slug of each round that was passed is a status too.
-    if path == link(urlsplit(item.url).path):
+    if path == link(Address.parse(item.url).path):
         statuses.add("started")
     if done:
         statuses.add("progressed")

@@ -8,6 +8,7 @@ from typing import Any
 
 from markupsafe import Markup
 
+from lessons.authoring.address import build_url
 from lessons.authoring.diagram import Diagram
 from lessons.extras.playground import captions, charts, diagram, export
 from lessons.extras.playground.advice import Advice, advise
@@ -20,7 +21,7 @@ from webapp.content import markdown
 from webapp.extras.playground.runs import get_result
 from webapp.http.urls import root
 from webapp.stage.templating import environment
-from webapp.stage.view_state import Playback, build_url
+from webapp.stage.view_state import Playback
 
 ROUTINE_EVENTS = ("enqueue", "due", "prefetch", "ack", "stale-ack")
 DECISIVE_EVENTS = ("deploy", "release", "lease-expired", "skip")

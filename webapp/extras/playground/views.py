@@ -7,6 +7,7 @@ from flask import Blueprint, Response, jsonify, make_response, redirect, render_
 from flask.typing import ResponseReturnValue
 
 from lessons.authoring import params
+from lessons.authoring.address import PLAYBACK_FIELDS, build_url
 from lessons.extras.playground import export
 from lessons.extras.playground.examples import CHAPTER_SETTINGS, OPENING_QUERY
 from lessons.extras.playground.fields import FIELDS
@@ -22,7 +23,6 @@ from webapp.runs.query import parse_playback_options, parse_position
 from webapp.runs.responses import choose_template
 from webapp.stage import templating
 from webapp.stage.svg import LAYOUTS
-from webapp.stage.view_state import PLAYBACK_FIELDS, build_url
 
 bp = Blueprint("playground", __name__, url_prefix="/playground")
 

@@ -7,6 +7,7 @@ from flask.typing import ResponseReturnValue
 from markupsafe import Markup
 
 from lessons.authoring import params
+from lessons.authoring.address import build_url
 from lessons.catalog import contents
 from lessons.catalog.queue_products import QueueProduct
 from lessons.extras.playground import cause_runs
@@ -23,7 +24,6 @@ from webapp.http.validation import validate_query
 from webapp.runs.query import parse_view_url
 from webapp.stage.comparison import ComparedRun, ComparisonView, align
 from webapp.stage.templating import render
-from webapp.stage.view_state import build_url
 
 bp = Blueprint("troubleshoot", __name__)
 
