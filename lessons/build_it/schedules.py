@@ -27,7 +27,20 @@ SMALL_ORDERS = _order(1003, ADA, 750_000), _order(1004, ADA, 400_000)
 UNDELIVERABLE = FIRST | {"email": BAD_ADDRESS}
 
 SHORT_OUTAGE_WAITS = 3  # The queue allows five attempts, so a job has some left when a short outage ends.
-LONG_OUTAGE_WAITS = 12
+MAX_TRIES = 10
+"""The long faults outlast code that gives up after this many tries. `guide.md`, `rounds.py` and the docs say so."""
+
+
+class Length(NamedTuple):
+    """How long a long outage or a long stall lasts."""
+
+    waits: int
+    """How many times the run waits for a retry meanwhile."""
+    has_days: bool
+    """Whether one of those waits takes four days. The shortest such fault has two waits: see `Delay`."""
+
+
+LONGEST = Length(MAX_TRIES + 2, has_days=True)
 
 NextClick = Literal["later", "at once", "never", "next day"]
 
@@ -42,7 +55,7 @@ class Workload:
     """Some orders, and the faults that the search tries on them.
 
     Trying every pair of faults on every workload would take many minutes. What a workload leaves out is a limit of the
-    check, and a wrong design can pass because of it. The docs list the ones that we know of.
+    check, and a wrong design can pass because of it. The docs list those limits.
     """
 
     orders: tuple[Order, ...]
@@ -56,10 +69,16 @@ class Workload:
     """More second faults, for the runs whose first fault is a race."""
     roles: tuple[str, ...] = ("checkout", "relay", "worker")
     """The functions that faults can hit."""
-    has_long_outage: bool = False
+    has_long_faults: bool = False
+    """Whether its outages and stalls are also tried at their LONGEST."""
+    repeats_race: bool = False
+    """Whether a process is overtaken again each time that it repeats the call at which it was overtaken.
+
+    That includes the later deliveries of a job. The orders after the first only arrive in this way.
+    """
 
 
-ONE_ORDER = Workload((FIRST,), second_faults=ANY_SECOND_FAULT, has_long_outage=True)
+ONE_ORDER = Workload((FIRST,), second_faults=ANY_SECOND_FAULT, has_long_faults=True)
 # Two orders get a pair of faults only if one of the faults is a race, which makes the orders overlap.
 TWO_IN_TURN = Workload(SMALL_ORDERS, second_faults={"race"}, faults_after_race=ANY_SECOND_FAULT)
 TWO_TOGETHER = Workload(SMALL_ORDERS, together=True)
@@ -76,6 +95,13 @@ SIX_PAST_CAP = Workload(
     alternates=True,
     first_faults=set(),
 )
+# A busy customer's small orders overtake her first one, once for each try of a compare-and-swap.
+RUSH = Workload(
+    (_order(1010, ADA, 750_000), *(_order(1011 + n, ADA, 100_000) for n in range(MAX_TRIES + 1))),
+    first_faults={"race"},
+    second_faults=set(),
+    repeats_race=True,
+)
 ONE_BAD_ADDRESS = Workload((UNDELIVERABLE,))
 # Only the worker can learn that an address is bad, and ONE_BAD_ADDRESS tries the faults that publish its job twice.
 BAD_AND_GOOD_ADDRESS = Workload((UNDELIVERABLE, SMALL_ORDERS[1]), together=True, roles=("worker",))
@@ -91,6 +117,8 @@ def list_workloads(round: Round) -> list[Workload]:
         workloads += [ONE_BAD_ADDRESS, BAD_AND_GOOD_ADDRESS]
     if round.max_points and round.has_bad_address:
         workloads.append(BAD_ADDRESS_PAST_CAP)
+    if "race" in round.kinds:
+        workloads.append(RUSH)
     return workloads
 
 
@@ -106,8 +134,13 @@ class Schedule(NamedTuple):
     queue has used up every retry.
     """
     outage_error: type[OSError] = ConnectionError
-    outage_waits: int = SHORT_OUTAGE_WAITS
-    """How many times the run waits for a retry before an outage ends."""
+    length: Length | None = None
+    """Makes the run's only fault a long one. A stall lasts this long, and so does an outage.
+
+    A timeout becomes the start of an outage: its call goes through, and the later ones don't.
+    """
+    max_clicks: int | None = None
+    """The click after which a customer gives up, during a long outage of the card provider."""
     mid_statement: bool = False
     """Whether a process that pauses at a statement has already begun it, as it has when it waits for a lock."""
     max_repeats: int | None = None

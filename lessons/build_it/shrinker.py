@@ -4,14 +4,16 @@ from dataclasses import replace
 
 from lessons.build_it.promises import find_breach
 from lessons.build_it.replay import Replay, replay
+from lessons.build_it.schedules import LONGEST, Length
 from lessons.simulation.recording import Recording
 
 REPEATS_TO_TRY = (1, 2, 3)
 
 
 def shrink(shown: Replay, recording: Recording) -> tuple[Replay, Recording]:
-    """Return the replay of a run that breaks a promise, without needless orders and without endless repeats."""
+    """Return the replay of a run that breaks a promise, without needless orders, waits or repeats."""
     shown, recording = _drop_orders(shown, recording)
+    shown, recording = _shorten_fault(shown, recording)
     return _drop_repeats(shown, recording)
 
 
@@ -30,6 +32,20 @@ def _drop_orders(shown: Replay, recording: Recording) -> tuple[Replay, Recording
         if _find_failure(shorter) == _find_failure(shown):
             shown = shorter
             recording = shorter_recording
+    return shown, recording
+
+
+def _shorten_fault(shown: Replay, recording: Recording) -> tuple[Replay, Recording]:
+    """End a long outage or stall as soon as the run still fails in the same way, if possible without the days."""
+    trial = shown.trial
+    if not trial.schedule.length:
+        return shown, recording
+    lengths = [Length(waits, has_days=False) for waits in range(1, LONGEST.waits + 1)]
+    lengths += [Length(waits, has_days=True) for waits in range(2, LONGEST.waits)]
+    for length in lengths:
+        shorter, shorter_recording = replay(trial.program, trial.round, trial.schedule._replace(length=length))
+        if _find_failure(shorter) == _find_failure(shown):
+            return shorter, shorter_recording
     return shown, recording
 
 

@@ -115,6 +115,13 @@ class Noted(Fact):
 
 
 @event
+class Summarized(Noted):
+    """Several facts that are shown as one step, because the run has already shown others like them."""
+
+    parts: tuple[Fact, ...]
+
+
+@event
 class Crashed(Fact):
     """The actor's process died while holding `job`. `how` completes the phrase "crashes ..." and may be empty.
 

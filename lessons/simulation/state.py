@@ -196,6 +196,10 @@ class State:
         """Update the state with a fact, and return the jobs and rows that changed."""
         if isinstance(fact, facts.Statement):
             return self._apply_statement(fact)
+        if isinstance(fact, facts.Summarized):
+            changes = [self.apply(part, at_ms) for part in fact.parts]
+            jobs_changed = tuple(job for change in changes for job in change.jobs)
+            return Changes(jobs=jobs_changed, rows=tuple(row for change in changes for row in change.rows))
         if isinstance(fact, facts.ClockAdvanced):
             jobs = [(job.queue, self._make_visible(job, at_ms)) for job in (*fact.due, *fact.expired)]
             return Changes(jobs=tuple(jobs))

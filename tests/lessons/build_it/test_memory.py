@@ -5,7 +5,7 @@ import pytest
 from lessons.build_it.memory import CopyPool
 from lessons.build_it.report import check
 from lessons.build_it.rounds import ROUNDS
-from tests.lessons.build_it.designs import CORRECT, MISSED, WRONG, receipt, source_of
+from tests.lessons.build_it.designs import CORRECT, WRONG, receipt, source_of
 from tests.lessons.build_it.memory_cases import CASES, check_case
 
 SETUP = """
@@ -45,7 +45,7 @@ def test_state_on_a_shared_object_doesnt_leak_into_the_next_run():
     [
         *(pytest.param(design, number, id=name) for name, (number, _, design) in WRONG.items()),
         # A pass of the last round without reuse can take a minute.
-        *(pytest.param(design, 3, id=name) for name, design in (CORRECT | MISSED).items()),
+        *(pytest.param(design, 3, id=name) for name, design in CORRECT.items()),
     ],
 )
 def test_verdict_is_the_same_without_reuse(design, number, monkeypatch):

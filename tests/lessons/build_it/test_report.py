@@ -175,7 +175,7 @@ def test_message_that_was_rolled_back_is_not_said_to_be_in_the_outbox():
     assert "No job was ever enqueued for order 1001." in check(source_of(design), ROUNDS[0]).story
 
 
-WRONG_ADDRESS = receipt("email(mailer, order | {'email': 'shop@example.com'}); queue.ack(job.token)")
+WRONG_ORDER = receipt("email(mailer, order | {'order_id': 1}); queue.ack(job.token)")
 KEY_USED_FOR_A_DEPOSIT = checkout("pay(card, order | {'total_kobo': 100}); pay(card, order); place(db, order)")
 ONLY_A_FIRST_CLICK_WORKS = schema("CREATE TABLE shops (id UNIQUE); INSERT INTO shops VALUES (1);") + checkout("""
     if not save_if_new(db, order):
@@ -192,7 +192,7 @@ REPUBLISHES_WRONGLY = relay("""
         try:
             queue.enqueue(type, payload)
         except OSError:
-            queue.enqueue(type, payload | {"email": "shop@example.com"})
+            queue.enqueue(type, payload | {"total_kobo": 0})
         mark_sent(db, id)
 """)
 
@@ -200,7 +200,7 @@ REPUBLISHES_WRONGLY = relay("""
 @pytest.mark.parametrize(
     ("design", "number", "hint"),
     [
-        pytest.param(WRONG_ADDRESS, 1, hints.STEP_THROUGH, id="the mailer was called"),
+        pytest.param(WRONG_ORDER, 1, hints.STEP_THROUGH, id="the mailer was called"),
         pytest.param(REPUBLISHES_WRONGLY, 3, hints.FAILED_ENQUEUE, id="enqueue succeeded later"),
         pytest.param(KEY_USED_FOR_A_DEPOSIT, 4, hints.UNPAID, id="only one order had the key"),
         pytest.param(ONLY_A_FIRST_CLICK_WORKS, 4, hints.FINAL_ERROR, id="the error was in the first click"),
