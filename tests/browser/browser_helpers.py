@@ -50,7 +50,7 @@ class Stage:
 
     @staticmethod
     def at_step(number: int) -> str:
-        return f'#stage [data-step="{number}"]'
+        return f'#stage [data-step="{number}"]:not(li)'
 
 
 class Server:

@@ -408,7 +408,7 @@ def test_another_step_brings_a_scrolled_log_back_to_its_newest_row(driver, serve
 
     find(driver, control).click()
 
-    find(driver, f"[data-step]:not([data-step='{step}'])")
+    find(driver, f"[data-step]:not(li, [data-step='{step}'])")
     WebDriverWait(driver, TIMEOUT_MS / 1000).until(lambda _: is_newest_row_in_view())
 
 

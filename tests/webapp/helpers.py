@@ -68,7 +68,7 @@ def check_frame_names(client, url):
     assert "last" in named.values()
     assert any(name.startswith("b.") for name in named.values())
     for number, name in named.items():
-        assert f'data-step="{number}"' in client.get(f"{url}?view=embed&step={name}").text
+        assert f'data-step="{number}" data-url' in client.get(f"{url}?view=embed&step={name}").text
 
 
 def find_routes(app, *, in_extras):

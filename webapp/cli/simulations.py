@@ -1,6 +1,7 @@
 """`queue-lab list` and `queue-lab run`."""
 
 import argparse
+import json
 import shlex
 import sys
 from collections.abc import Mapping
@@ -34,12 +35,15 @@ def add_list_command(commands: Subparsers) -> None:
     parser = commands.add_parser("list", help=summary, description=f"{summary.capitalize()}.")
     parser.set_defaults(handler=_list)
     parser.add_argument("name", nargs="?", metavar="NAME", help="show this simulation's parameters and related runs")
+    parser.add_argument("--json", action="store_true", help="print every simulation, or the named one, as JSON")
 
 
 def _list(args: argparse.Namespace) -> int:
     from lessons.catalog import contents
 
-    if args.name is None:
+    if args.json:
+        _print_json(args.name)
+    elif args.name is None:
         pages = [page for page in contents.pages() if page.scenarios]
         titles = {page.scenarios[0].slug: page.title for page in pages}
         titles["playground"] = "Your own system"  # extras
@@ -51,24 +55,51 @@ def _list(args: argparse.Namespace) -> int:
     else:
         scenario = _find_scenario(args.name)
         print(f"{scenario.slug}: {scenario.title}\n")
-        _print_table("Parameters, with their defaults", _scenario_parameters(scenario))
+        rows = {f"{each['name']}={each['default']}": str(each["allowed"]) for each in _describe_parameters(scenario)}
+        _print_table("Parameters, with their defaults", rows)
         others = [other for other in contents.chapter(scenario.chapter_slug).scenarios if other is not scenario]
         _print_table("Also in this chapter", {other.slug: other.title for other in others})
     return 0
 
 
-def _scenario_parameters(scenario: "Scenario") -> dict[str, str]:
+def _print_json(name: str | None) -> None:
+    from lessons.catalog import contents
+
+    if name == "playground":  # extras
+        raise CommandError("--json describes only the lesson's simulations, and not the playground")  # extras
+    if name is None:
+        data: object = {"simulations": [_describe_scenario(scenario) for scenario in contents.scenarios()]}
+    else:
+        data = _describe_scenario(_find_scenario(name))
+    print(json.dumps(data, indent=2, ensure_ascii=False))
+
+
+def _describe_scenario(scenario: "Scenario") -> dict[str, object]:
+    return {
+        "name": scenario.slug,
+        "title": scenario.title,
+        "chapter": scenario.chapter_slug,
+        "url": f"/{scenario.slug}",
+        "parameters": _describe_parameters(scenario),
+    }
+
+
+def _describe_parameters(scenario: "Scenario") -> list[dict[str, object]]:
+    """Return each parameter's name, default, allowed values as a phrase, and its choices if it has a fixed set."""
     from lessons.authoring import params
 
-    rows = {}
+    parameters: list[dict[str, object]] = []
     for field in params.fields(scenario.Params):
         allowed = field.allowed
+        choices = [value for value, _label in getattr(field.kind, "options", ())]
         if isinstance(field.kind, params.CrashPoint):  # Only a run knows the names of its points.
             points = scenario.crash_points(scenario.Params())
-            names = [params.NO_CRASH, *(point.name for point in points)]
-            allowed = f"one of {', '.join(names)}"
-        rows[f"{field.name}={field.default_text}"] = allowed
-    return rows
+            choices = [params.NO_CRASH, *(point.name for point in points)]
+            allowed = f"one of {', '.join(choices)}"
+        parameters.append(
+            {"name": field.name, "default": field.default_text, "allowed": allowed, "choices": choices or None}
+        )
+    return parameters
 
 
 def _print_table(heading: str, rows: dict[str, str]) -> None:

@@ -1,5 +1,6 @@
 """The data behind the stage's tabs."""
 
+import shlex
 from bisect import bisect_left
 from itertools import takewhile
 from typing import NamedTuple
@@ -145,7 +146,7 @@ def _functions_in_text(view: ViewState) -> frozenset[str]:
 
 
 def listings(view: ViewState) -> list[Listing]:
-    """Return the function with the running line and the reference function that it called, then the whole program.
+    """Return the function with the running line and the reference function that it called, then the run's other code.
 
     Only the running line is marked. Its function comes first, so that a link to the line needs no scrolling.
     """
@@ -165,6 +166,20 @@ def listings(view: ViewState) -> list[Listing]:
         current = (running.place.line,) if running and excerpt == shown[0] else ()
         result.append(Listing(excerpt, _lines(view, excerpt), current))
     return result
+
+
+def file_url(view: ViewState, excerpt: Excerpt) -> str | None:
+    """Return the URL of an excerpt in its whole file. A puzzle's file gets none, because it may have the solution."""
+    if excerpt.file.endswith("/programs.py") and not view.scenario.puzzle:
+        return f"{view.root}/{view.scenario.chapter_slug}/programs.py#L{excerpt.first_line}"
+    return view.root + excerpt.url if excerpt.url else None
+
+
+def run_command(view: ViewState) -> str:
+    """Return the command that prints this run's output, or its steps if it has no output."""
+    settings = [f"{name}={text}" for name, text in view.run_query.items()]
+    options = [] if view.run.recording.output else ["--steps"]
+    return shlex.join(["queue-lab", "run", view.scenario.slug, *settings, *options])
 
 
 def _lines(view: ViewState, excerpt: Excerpt) -> tuple[highlight.Line, ...]:

@@ -1,4 +1,4 @@
-"""The reference implementation's source, to read and to download."""
+"""The source of the reference implementation and of the chapters' programs, to read and to download."""
 
 from flask import Blueprint, Response, render_template, url_for
 
@@ -8,7 +8,9 @@ from lessons.catalog.reference_files import ReferenceFile
 from webapp.content import markdown
 from webapp.http import downloads
 from webapp.http.exceptions import NotFoundError
+from webapp.http.urls import link
 from webapp.http.validation import validate_query
+from webapp.runs.query import find_chapter
 from webapp.stage import highlight
 
 bp = Blueprint("reference", __name__)
@@ -48,6 +50,18 @@ def download_all() -> Response:
     """Serve all the files, with the README that says how to run the shop."""
     validate_query({})
     return downloads.send_zip("queue-lab-shop.zip", reference_files.read_archive())
+
+
+@bp.get("/<slug>/programs.py")
+def programs(slug: str) -> str:
+    """Show the whole file that a chapter's Code tab quotes."""
+    validate_query({})
+    chapter = find_chapter(slug)
+    path = f"{chapter.folder}/programs.py"
+    if path not in excerpts.list_modules(chapter.folder):
+        raise NotFoundError("This page has no programs of its own.", link(chapter.url))
+    file = excerpts.whole_file(path)
+    return render_template("reference/programs.html", chapter=chapter, file=file, lines=highlight.lines(file))
 
 
 def _find_file(name: str) -> ReferenceFile:

@@ -16,7 +16,8 @@ const ATTRIBUTES = words(`
   class colspan hidden href id max min name role scope tabindex title type value
   aria-current aria-disabled aria-hidden aria-label aria-labelledby
   data-announce data-announce-key
-  data-at-step data-box data-lines data-name data-pace data-position data-stage data-status data-step data-testid
+  data-at-step data-box data-kind data-lines data-name data-pace data-position data-stage data-status data-step
+  data-testid
   d dur fill height path transform viewBox width x y
 `);
 // Any other class could borrow the look of the site's own parts, or change how the page's scripts treat an element.
@@ -91,6 +92,6 @@ export function sanitizeStage(html, pageUrl) {
   }
   for (const control of stage.querySelectorAll("a, form")) control.setAttribute("data-stage", "");
   // The stage puts this in the address bar. The run exists only in this tab, so the address needs no step.
-  for (const step of stage.querySelectorAll("[data-step]")) step.setAttribute("data-url", pageUrl);
+  for (const step of stage.querySelectorAll("[data-step]:not(li)")) step.setAttribute("data-url", pageUrl);
   return stage.outerHTML;
 }
