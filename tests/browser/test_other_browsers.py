@@ -448,7 +448,7 @@ def test_back_to_the_plan_editor_shows_the_saved_plan_or_the_unsaved_text(driver
 
     def save_from_elsewhere():
         send = """const form = document.querySelector("#plan-form");
-          const body = new URLSearchParams({ action: "save", plan: "# Newer", version: form.version.value });
+          const body = new URLSearchParams({ action: "save", plan: "# Newer", version: form.dataset.version });
           return fetch(form.getAttribute("action"), { method: "POST", body }).then((response) => response.ok);"""
         assert driver.execute_script(send)
 
@@ -481,10 +481,10 @@ def test_back_to_the_plan_editor_shows_the_saved_plan_or_the_unsaved_text(driver
         wait_for_editor("# dcbaMy class", "Unsaved changes")
 
         find(driver, "[value=save]").click()
-        assert "changed in another window" in find(driver, "#save-problem").text
+        assert "changed in another window" in find(driver, "#save-problem:not([hidden])").text
         wait_for_editor("# dcbaMy class", "Unsaved changes")
 
-        find(driver, "[value=save]").click()
+        find(driver, "#replace").click()
         wait_for_editor("# dcbaMy class", "Saved")
 
         # A key that is typed while a slow link loads comes after the last chance to warn the author.
@@ -498,8 +498,7 @@ def test_back_to_the_plan_editor_shows_the_saved_plan_or_the_unsaved_text(driver
         wait_for_editor("# edcbaMy class", "Unsaved changes")
 
 
-@pytest.mark.parametrize("driver", ["webkit"], indirect=True)  # Firefox loads this page again instead of caching it.
-def test_the_plan_editor_comes_out_of_the_cache_unlocked_if_the_author_left_during_a_save(driver, monkeypatch):
+def test_the_plan_editor_keeps_its_draft_if_the_author_left_during_a_save(driver, monkeypatch):
     from selenium.webdriver import Keys
 
     key = "the-instructor-key-of-this-test"
@@ -510,13 +509,11 @@ def test_the_plan_editor_comes_out_of_the_cache_unlocked_if_the_author_left_duri
         find(driver, "#plan").send_keys("A")
         find(driver, "#plan-form[data-unsaved]")
         driver.execute_script("window.fetch = () => new Promise(() => {})")  # The server never answers.
-        driver.execute_script("document.body.id = 'cached'")  # A page that loads again won't have this ID.
         find(driver, "[value=save]").click()
-        find(driver, "#plan[readonly]")
         find(driver, ".kicker a").click()  # WebDriver agrees to leave.
         find(driver, "#copy-redelivery")
 
         driver.execute_script("history.back()")
 
-        find(driver, "#cached #plan:not([readonly])")
+        find(driver, "#restored-draft:not([hidden])")
         assert find(driver, "#save-state").text == "Unsaved changes"

@@ -13,6 +13,7 @@ from ipaddress import ip_address
 from flask import Flask, after_this_request, current_app, request
 from werkzeug import Response
 
+from webapp.classroom.repository import instructor_lists
 from webapp.classroom.repository.rooms import Room
 from webapp.db import DatabaseUnavailable
 from webapp.db.cookies import read_scoped_cookie, scope_cookie_name
@@ -36,7 +37,7 @@ PASS_COOKIE = "class_pass"
 UNSCOPED_COOKIES = (STUDENT_COOKIE, TEST_COOKIE, PASS_COOKIE)
 
 SIGN_IN_LIFETIME_S = 12 * 3600  # Using the site doesn't extend a sign-in. The instructor must sign in again.
-SIGN_IN_GRACE_S = 4 * 3600  # An expired sign-in can still finish its own classes, but can't start any.
+SIGN_IN_GRACE_S = 4 * 3600  # An expired sign-in can still finish its classes and present, but can't start a class.
 TEST_LIFETIME_S = 60
 CLASS_LIFETIME_S = 2 * 24 * 3600  # The cookies of students and remotes.
 PLANS_LIFETIME_S = 400 * 24 * 3600  # The longest that browsers keep a cookie, so plans and reports stay listed.
@@ -113,7 +114,7 @@ def is_class_laptop(grace_s: int = 0) -> bool:
 
     A local request isn't enough, because it may come from a proxy, a forwarded port or another user's account.
     """
-    proof = _read_cookie(LAPTOP_COOKIE)
+    proof = read_cookie(LAPTOP_COOKIE)
     if not (proof and current_app.config["CLASS"] and is_local_request()):
         return False
     expires_at, _, _signature = proof.partition(".")
@@ -122,9 +123,9 @@ def is_class_laptop(grace_s: int = 0) -> bool:
     return time.time() < int(expires_at) + grace_s
 
 
-def may_teach() -> bool:
-    """Return whether this browser may read plans and open rooms."""
-    return is_class_laptop() or _is_signed_in()
+def may_teach(grace_s: int = 0) -> bool:
+    """Return whether this browser may read plans and open rooms, or could until less than `grace_s` ago."""
+    return is_class_laptop(grace_s) or _is_signed_in(grace_s)
 
 
 def sign_in(key: str) -> bool:
@@ -140,13 +141,14 @@ def sign_in(key: str) -> bool:
     return True
 
 
-def sign_out() -> None:
-    """Delete every cookie that lets this browser teach or that leads to its classes and plans."""
+def sign_out(*, forget_list: bool) -> None:
+    """Delete every cookie that lets this browser teach, and optionally the one that lists its classes and plans."""
     set_cookie(SIGN_IN_COOKIE, "", lifetime_s=0)
     set_cookie(LAPTOP_COOKIE, "", "/teach", lifetime_s=0)
-    set_cookie(INSTRUCTOR_COOKIE, "", lifetime_s=0)
     set_cookie(REMOTE_COOKIE, "", "/teach", lifetime_s=0)
     set_cookie(PASS_COOKIE, "", "/teach", lifetime_s=0)
+    if forget_list:
+        set_cookie(INSTRUCTOR_COOKIE, "", lifetime_s=0)
 
 
 def may_control(room: Room) -> bool:
@@ -161,6 +163,8 @@ def may_delete(room: Room) -> bool:
 
 def is_owner(room: Room) -> bool:
     """Return whether a class is in this browser's list. That grants nothing without a sign-in."""
+    if hmac.compare_digest(room.instructor_hash, hash_token(read_cookie(INSTRUCTOR_COOKIE))):
+        return True  # Most lists have never been merged, so a press of Next needs no query here.
     return hmac.compare_digest(room.instructor_hash, read_identity(INSTRUCTOR_COOKIE))
 
 
@@ -184,7 +188,7 @@ def issue_pass(room: Room, student: str | None = None) -> None:
         name = "instructor"
         path = "/teach"
     class_pass = _sign_pass(room.id, room.invite, name)
-    if _read_cookie(PASS_COOKIE) != class_pass:
+    if read_cookie(PASS_COOKIE) != class_pass:
         set_cookie(PASS_COOKIE, class_pass, path)
 
 
@@ -192,7 +196,7 @@ def identify_member() -> str:
     """Return a name for the joined student or the instructor who sent this request, or "" for anyone else."""
     if request.blueprint not in ("student", "instructor", "plans"):
         return ""  # Other responses may be shared between viewers, so they never read a cookie.
-    class_pass = _read_cookie(PASS_COOKIE)
+    class_pass = read_cookie(PASS_COOKIE)
     room_id = (request.view_args or {}).get("room_id", "")
     if class_pass and _is_valid_pass(class_pass, room_id):
         return class_pass
@@ -203,7 +207,7 @@ def identify_member() -> str:
 
 def is_paired(room: Room) -> bool:
     """Return whether this browser has been given a room's remote token."""
-    return _is_remote_token(room, _read_cookie(REMOTE_COOKIE))
+    return _is_remote_token(room, read_cookie(REMOTE_COOKIE))
 
 
 def derive_remote_token(room: Room) -> str:
@@ -224,17 +228,22 @@ def pair_remote(room: Room, token: str) -> bool:
 
 
 def read_identity(cookie: str) -> str:
-    """Return the hash of this browser's token. Without the cookie, the result matches no stored hash."""
-    return hash_token(_read_cookie(cookie))
+    """Return the hash that this browser's rows are stored under. Without the cookie, it matches no stored hash."""
+    token = read_cookie(cookie)
+    if cookie != INSTRUCTOR_COOKIE or not token:
+        return hash_token(token)
+    with get_database().transaction() as connection:
+        return instructor_lists.resolve(connection, hash_token(token))
 
 
 def ensure_identity(cookie: str, lifetime_s: int = CLASS_LIFETIME_S, *, replace: bool = False) -> str:
-    """Return the hash of this browser's token. It gets a new token if it has none, or if `replace` is set."""
-    token = _read_cookie(cookie)
-    if replace or not token:
+    """Return this browser's hash, like `read_identity`. It gets a new token if it has none, or if `replace` is set."""
+    token = read_cookie(cookie)
+    is_new = replace or not token
+    if is_new:
         token = secrets.token_urlsafe(24)
     set_cookie(cookie, token, lifetime_s=lifetime_s)
-    return hash_token(token)
+    return hash_token(token) if is_new else read_identity(cookie)
 
 
 def hash_token(token: str) -> str:
@@ -254,7 +263,8 @@ def set_cookie(name: str, value: str, path: str = "/", lifetime_s: int = CLASS_L
         return response
 
 
-def _read_cookie(name: str) -> str:
+def read_cookie(name: str) -> str:
+    """Return one of this module's cookies, or "" if the browser didn't send it."""
     if name in UNSCOPED_COOKIES:
         return request.cookies.get(name, "")
     try:
@@ -303,7 +313,7 @@ def _derive_laptop_proof(expires_at: str) -> str:
 
 
 def _is_signed_in(grace_s: int = 0) -> bool:
-    proof = _read_cookie(SIGN_IN_COOKIE)
+    proof = read_cookie(SIGN_IN_COOKIE)
     expires_at, _, signature = proof.partition(".")
     if not signature or not current_app.config["INSTRUCTOR_KEY"]:
         return False

@@ -39,23 +39,31 @@ def _read_chapter_plan(chapter: contents.Chapter) -> str:
     return excerpts.read_text(file) if (excerpts.LESSONS / file).exists() else chapter_plans.write_plan(chapter)
 
 
-def read_offered_plans() -> dict[str, str]:
+def read_offered_plans(grace_s: int = 0) -> dict[str, str]:
     """Return the read-only plans on this browser's Teach page. The --plan file is re-read, so edits need no restart."""
     path = current_app.config["PLAN"]
     plans = {}
-    if path and auth.may_teach():
+    if path and auth.may_teach(grace_s):
         plans[FILE_PLAN] = read_plan_file(path)
     return plans | read_bundled_plans()
 
 
-def read_text(name: str) -> str:
-    """Return the text of any plan that this browser may read. Raises Forbidden and NotFound."""
-    plans = read_offered_plans() | read_chapter_plans()
+def read_text(name: str, grace_s: int = 0) -> str:
+    """Return the text of any plan that this browser may read. Raises Forbidden and NotFound.
+
+    A sign-in that expired less than `grace_s` ago still counts.
+    """
+    plans = read_offered_plans(grace_s) | read_chapter_plans()
     if name in plans:
         return plans[name]
     if not is_saved_id(name):
         raise NotFound(f"There is no plan with this name. The built-in plans are: {', '.join(plans)}.")
-    return get_saved(name).text
+    return get_saved(name, grace_s).text
+
+
+def is_private(name: str) -> bool:
+    """Return whether only instructors may read the plan with this name."""
+    return is_saved_id(name) or (name == FILE_PLAN and bool(current_app.config["PLAN"]))
 
 
 def is_saved_id(name: str) -> bool:
@@ -68,9 +76,9 @@ def create_draft(text: str) -> SavedPlan:
     return SavedPlan(secrets.token_hex(ID_LENGTH // 2), text)
 
 
-def get_saved(plan_id: str) -> SavedPlan:
+def get_saved(plan_id: str, grace_s: int = 0) -> SavedPlan:
     """Return a saved plan. Raises Forbidden unless this browser may teach, and NotFound."""
-    require_instructor()
+    require_instructor(grace_s)
     with get_database().transaction() as connection:
         plan = saved_plans.find(connection, plan_id)
     if plan is None:
@@ -85,12 +93,13 @@ def list_saved(instructor: str | None) -> list[SavedPlan]:
         return saved_plans.list_plans(connection, instructor)
 
 
-def save(plan: SavedPlan) -> None:
-    """Store a plan, even if it has mistakes. Raises Forbidden and saved_plans.StalePlanError."""
+def save(plan: SavedPlan) -> int:
+    """Store a plan, even with mistakes, and return its version. Raises Forbidden and saved_plans.StalePlanError."""
     require_instructor()
     instructor = service.identify_instructor()
     with get_database().transaction(write=True) as connection:
-        saved_plans.save(connection, plan, instructor, service.now())
+        connection.checkpoint_on_commit()
+        return saved_plans.save(connection, plan, instructor, service.now())
 
 
 def delete(plan_id: str, version: int) -> None:
@@ -99,7 +108,7 @@ def delete(plan_id: str, version: int) -> None:
         saved_plans.delete(connection, plan_id, version)
 
 
-def require_instructor() -> None:
+def require_instructor(grace_s: int = 0) -> None:
     """Raise Forbidden unless this browser may teach."""
-    if not auth.may_teach():
+    if not auth.may_teach(grace_s):
         raise Forbidden("Only instructors can do this. The Teach page explains how to sign in.")

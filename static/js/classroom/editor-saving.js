@@ -1,24 +1,37 @@
-// Saving in the plan editor. Every save ends by loading a page, so the text is read-only from the moment it's sent.
+// @ts-check
+// Saving in the plan editor. The page stays in place, and text that the server doesn't have yet is kept as a draft.
 
-import { discardDraft, storeDraft, storeDraftSoon } from "./editor-draft.js";
-import { storePlace } from "./editor-place.js";
-import { postForm, showFailure } from "./requests.js";
+import { showStatus, UNREACHABLE } from "../lib/status.js";
+import { DISCARD_QUESTION, filterDrafts } from "./draft-list.js";
+import { post } from "./requests.js";
+import { onSignOut } from "./sign-out.js";
+import { TabDraft } from "./tab-draft.js";
 
-const form = document.querySelector("#plan-form");
-const text = document.querySelector("#plan");
-const label = document.querySelector("#save-state");
-const planUrl = form.getAttribute("action");
-let latestRequest = null;
-let hasUsedPage = false;
-let skipLeaveWarning = false;
+const TIMEOUT_MS = 60_000;
+const find = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
+const form = find("#plan-form");
+const text = /** @type {HTMLTextAreaElement} */ (find("#plan"));
+const label = find("#save-state");
+const problem = find("#save-problem");
+const restoredNotice = find("#restored-draft");
 
-/** Return whether the text has changes that the server hasn't stored. */
-export const isUnsaved = () => "unsaved" in form.dataset;
+let page = form.dataset.editorUrl ?? "";
+const draft = new TabDraft(page);
+let planUrl = form.getAttribute("action") ?? "";
+let version = Number(form.dataset.version); // The version that the text was edited from.
+// The text that needs no saving. A page that answers a refused form doesn't have it.
+let cleanText = "unsaved" in form.dataset ? null : text.defaultValue;
+let waitingSaves = 0;
+/** @type {Promise<unknown>} */
+let lastSave = Promise.resolve();
+let isReloading = false;
+
+const isUnsaved = () => text.value !== cleanText;
 
 function describeState() {
-  if (text.readOnly) return "Saving…";
+  if (waitingSaves) return "Saving…";
   if (isUnsaved()) return "Unsaved changes";
-  return "planExists" in form.dataset ? "Saved" : "Not saved yet";
+  return version ? "Saved" : "Not saved yet";
 }
 
 function updateLabel() {
@@ -26,88 +39,157 @@ function updateLabel() {
   // A screen reader speaks the label every time it's set, so set it only when it changes.
   if (label.textContent !== state) label.textContent = state;
   label.classList.toggle("good", state === "Saved");
+  form.toggleAttribute("data-unsaved", isUnsaved());
 }
 
-function setLocked(isLocked) {
-  text.readOnly = isLocked;
+/** Bring the draft and the label up to date with the text. */
+export function trackText() {
+  // A save that is on its way will replace `cleanText`, so going back to that text is a change too.
+  if (isUnsaved() || waitingSaves) draft.store(text.value, version);
+  else draft.discard();
+  if (!isUnsaved()) restoredNotice.hidden = true;
   updateLabel();
 }
-
-/** Record that the text has changed. */
-export function markUnsaved() {
-  form.dataset.unsaved = "";
-  updateLabel();
-  storeDraftSoon();
-}
-
-function markSaved() {
-  delete form.dataset.unsaved;
-  form.dataset.planExists = "";
-  discardDraft(planUrl); // A new plan has had no URL of its own until now.
-}
-
-// The server stores a plan before it looks for mistakes, and it reports each mistake under a field such as "line 3".
-const wasSavedWithMistakes = (problems) => problems[0].field.startsWith("line ");
 
 /**
- * Save the text, and run the `submitter` button's action. On success, resolves to the response's JSON, and the
- * caller must load the next page. Otherwise resolves to null, and the caller has nothing left to do.
+ * Say why a request was refused, with the buttons that resolve a conflict.
+ * @param {{message: string, problems?: {field: string}[], saved_version?: number}} refusal
  */
-export async function save(submitter) {
-  if (text.readOnly) {
-    // Cancel an earlier press's page load. If this save fails and unlocks the text, that page would discard anything
-    // typed since.
-    window.stop();
-  } else {
-    storePlace();
-  }
-  setLocked(true);
-  const request = postForm(form, submitter);
-  latestRequest = request;
-  const response = await request;
-  if (request !== latestRequest) return null;
+function showProblem({ message, problems, saved_version: savedVersion }) {
+  const hasMistakes = problems?.[0].field.startsWith("line ");
+  restoredNotice.hidden = true;
+  problem.hidden = false;
+  find("#save-problem [role=alert]").textContent = hasMistakes
+    ? "The plan is saved, but a class can't use it until you fix the mistakes that the preview lists."
+    : `${message.replace(/\.$/, "")}. Your text is still here.`;
+  find("#if-changed").hidden = !savedVersion;
+  find("#if-deleted").hidden = savedVersion !== 0;
+  find("#replace").setAttribute("value", String(savedVersion));
+}
 
-  if (response?.ok) {
-    markSaved();
-    return response.data;
-  }
-  const problems = response?.data.problems;
-  if (!problems) {
-    setLocked(false);
-    showFailure(response);
-  } else if (wasSavedWithMistakes(problems)) {
-    markSaved();
-    location.assign(planUrl); // The class didn't start, and the preview shows why.
-  } else {
-    skipLeaveWarning = true;
-    form.submit(); // The server's own page shows the text, and why it wasn't saved.
+/**
+ * Send a request about this plan. Resolves to the response's JSON, or to null after telling the author why it failed.
+ * @param {string} url
+ * @param {Record<string, string>} fields
+ */
+async function send(url, fields) {
+  try {
+    const { ok, status, data } = await post(url, { version, ...fields }, { timeoutMs: TIMEOUT_MS });
+    if (ok) return data;
+    if (status === 409) cleanText = null; // The server no longer has the text that this page started with.
+    showProblem(data);
+  } catch {
+    showStatus(UNREACHABLE);
   }
   return null;
 }
 
-// A browser may leave without asking first, unless the user has clicked or typed on the page.
-for (const type of ["click", "input"]) {
-  addEventListener(type, () => {
-    hasUsedPage = true;
+/** @param {HTMLButtonElement | null} button */
+async function sendText(button) {
+  const sent = text.value;
+  /** @type {Record<string, string>} */
+  const fields = { plan: sent };
+  if (button?.name === "replace") fields.replace = button.value;
+  const newPlanUrl = button?.getAttribute("formaction");
+  const saved = await send(newPlanUrl ?? planUrl, fields);
+  waitingSaves -= 1;
+  if (saved) {
+    version = saved.version;
+    page = planUrl = saved.location;
+    cleanText = sent;
+    draft.showInHistory(page);
+    if (problem.contains(document.activeElement)) text.focus();
+    problem.hidden = restoredNotice.hidden = true;
+    for (const element of document.querySelectorAll("[data-once-saved]")) element.removeAttribute("hidden");
+  }
+  trackText();
+  if (saved && newPlanUrl) reload(); // The links on this page lead to the plan that was deleted.
+  return saved && { ...saved, text: sent };
+}
+
+/**
+ * Save the text. Saves take turns, because each needs the version that the one before it made.
+ * @param {HTMLButtonElement | null} button The button that was pressed.
+ * @returns {Promise<{text: string, present_url: string} | null>} null if the plan wasn't saved.
+ */
+export function save(button) {
+  waitingSaves += 1;
+  updateLabel();
+  const saving = lastSave.then(() => sendText(button));
+  lastSave = saving;
+  return saving;
+}
+
+/**
+ * Save the text, and run the `action` that is the button's value. Resolves to the response's JSON, or to null.
+ * @param {HTMLButtonElement} button
+ */
+export async function saveAndRun(button) {
+  const saved = await save(button);
+  return saved && send(planUrl, { plan: saved.text, action: button.value });
+}
+
+/** Load the page again, without a warning about unsaved text. */
+function reload() {
+  isReloading = true;
+  location.reload();
+}
+
+/** Put this page's draft in the editor. */
+export function restoreDraft() {
+  const savedVersion = version;
+  // On a slow connection, the author can type before this script runs. The earlier draft is then listed instead.
+  const restored = draft.open(savedVersion, isUnsaved());
+  draft.showInHistory();
+  draft.keep();
+  if (restored && restored.text !== cleanText) {
+    text.value = restored.text;
+    text.setSelectionRange(0, 0);
+    version = restored.version;
+    restoredNotice.hidden = false;
+    find("#draft-is-outdated").hidden = version === savedVersion;
+    updateLabel();
+  } else {
+    trackText();
+  }
+  filterDrafts((other) => other.page === page && other.id !== draft.id);
+}
+
+for (const button of document.querySelectorAll("[data-discard]")) {
+  button.addEventListener("click", () => {
+    if (!confirm(DISCARD_QUESTION)) return;
+    draft.discard();
+    reload();
   });
 }
 
-addEventListener("beforeunload", (event) => {
-  if (!isUnsaved()) return;
-  storeDraft({ wasAsked: hasUsedPage });
-  if (!skipLeaveWarning) event.preventDefault();
-  skipLeaveWarning = false;
+find("#delete-plan").addEventListener("submit", async (event) => {
+  event.preventDefault();
+  await lastSave;
+  const deleted = await send(`${planUrl}/delete`, {});
+  if (!deleted) return trackText();
+  draft.discard();
+  location.assign(deleted.location);
 });
+
+// The draft is kept, but a private window forgets it, and a class can't use it until it's saved.
+addEventListener("beforeunload", (event) => {
+  if (isReloading || !draft.isEdited) return;
+  draft.keep();
+  event.preventDefault();
+});
+addEventListener("pagehide", () => isReloading || draft.keep());
 
 // Back can bring this page out of the browser's cache just as it was left, although the plan may have changed since.
 addEventListener("pageshow", ({ persisted }) => {
   if (!persisted) return;
-  latestRequest = null;
-  if (isUnsaved()) {
-    setLocked(false);
-  } else {
-    text.readOnly = true;
-    label.textContent = "Loading…";
-    location.reload();
-  }
+  text.readOnly = true;
+  label.textContent = "Loading…";
+  reload();
+});
+
+onSignOut((isShared) => {
+  if (isShared) draft.discard();
+  else draft.keep();
+  isReloading = true;
 });

@@ -1,15 +1,22 @@
-// Signing out leads to the Teach page, which then makes this browser's other windows reload. Otherwise a speaker window
-// that was left open would go on showing the notes, and the link that takes over the class.
+// @ts-check
+// Signing out makes this browser's other windows reload. Otherwise a speaker window that was left open would go on
+// showing the notes, and the link that takes over the class.
 
 const channel = new BroadcastChannel("signed out");
-const isSignedOut = document.querySelector("#key, #link-help") !== null;
+/** @type {(isShared: boolean) => void} */
+let prepareToReload = () => {};
 
-function reload() {
-  // The page of a refused save stays open, because it may have told its author to sign in on the Teach page and save
-  // again. It has no links to classes.
-  const isRefusedSave = document.querySelector("#save-problem") !== null;
-  if (!isRefusedSave) location.reload();
+/** Call a function before a sign-out in another window reloads this one. @param {typeof prepareToReload} callback */
+export function onSignOut(callback) {
+  prepareToReload = callback;
 }
 
-if (isSignedOut) channel.postMessage("");
-else channel.addEventListener("message", reload);
+/** Tell the other windows about a sign-out. @param {boolean} isShared Whether other people use this computer. */
+export function announceSignOut(isShared) {
+  channel.postMessage({ isShared });
+}
+
+channel.addEventListener("message", ({ data }) => {
+  prepareToReload(data.isShared === true);
+  location.reload();
+});

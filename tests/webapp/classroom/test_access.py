@@ -11,6 +11,7 @@ from unittest.mock import Mock
 import pytest
 from werkzeug.exceptions import TooManyRequests
 
+from tests.markup import parse_html
 from tests.webapp.helpers import cookie_name
 from webapp import create_app
 from webapp.classroom import auth, service
@@ -73,7 +74,9 @@ def test_signing_out_leaves_nothing_on_a_shared_lectern(classroom, open_class):
     other = open_class()
     pair(other, lectern)
     lectern.post(f"/teach/plans/{'1' * 32}", data={"plan": "# My plan", "version": 0})
-    lectern.post("/teach/sign-out")
+    hand_over = lectern.post("/teach/sign-out", data={"computer": "shared"}, follow_redirects=True)
+    list_id = parse_html(hand_over.text).select_one("[name=list]")["value"]
+    lectern.post("/teach/sign-out", data={"computer": "shared", "list": list_id})
 
     assert [lectern.get(f"{room.teach_url}/speaker").status_code for room in (classroom, other)] == [403, 403]
     assert lectern.post("/teach", data={"name": "30-minutes"}).status_code == 403

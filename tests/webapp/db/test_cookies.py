@@ -64,7 +64,7 @@ def test_teaching_on_a_second_server_leaves_the_first_class_under_control(browse
     first_class = take_control(browser)
     browser.application = second
     assert browser.get(take_control(browser)).status_code == 200
-    browser.post("/teach/sign-out")
+    browser.post("/teach/sign-out", data={"computer": "own"})
 
     browser.application = first
     assert browser.get(first_class).status_code == 200

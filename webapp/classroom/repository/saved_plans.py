@@ -46,12 +46,12 @@ def list_plans(connection: Connection, instructor_hash: str | None) -> list[Save
     return [SavedPlan(*row) for row in rows]
 
 
-def save(connection: Connection, plan: SavedPlan, instructor_hash: str, now: int) -> None:
-    """Create or update a plan. Saving the stored text again does nothing. Raises StalePlanError."""
+def save(connection: Connection, plan: SavedPlan, instructor_hash: str, now: int) -> int:
+    """Create or update a plan, and return its version. The stored text again changes nothing. Raises StalePlanError."""
     connection.lock(f"plan:{plan.id}")
     stored = find(connection, plan.id)
     if stored and stored.text == plan.text:
-        return
+        return stored.version
     stored_version = stored.version if stored else 0
     if stored_version != plan.version:
         raise StalePlanError(stored_version)
@@ -61,6 +61,7 @@ def save(connection: Connection, plan: SavedPlan, instructor_hash: str, now: int
         " SET source = excluded.source, version = excluded.version, saved_at = excluded.saved_at",
         (plan.id, instructor_hash, plan.text, plan.version + 1, now),
     )
+    return plan.version + 1
 
 
 def delete(connection: Connection, plan_id: str, version: int) -> None:

@@ -1,1 +1,1 @@
-"""Classroom blueprints: `instructor` and `plans` under /teach, and `student` under /join and /class."""
+"""Classroom blueprints: `account`, `instructor` and `plans` under /teach, and `student` under /join and /class."""

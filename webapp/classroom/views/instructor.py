@@ -50,7 +50,7 @@ bp.add_app_template_global(auth.is_class_laptop)
 bp.add_app_template_global(is_local_request)
 bp.add_app_template_global(service.next_sequence)
 
-PLAN_PAGE = re.compile(r"/teach/plans/[\w?=-]+", re.ASCII)
+PLAN_PAGE = re.compile(r"/teach/plans/[\w-]+(/present)?(\?[\w=&%+.-]*)?", re.ASCII)
 MAX_HANDS = 1_000
 MAX_SITE_LENGTH = 200
 PAST_CLASSES_ON_TEACH = 5
@@ -141,13 +141,6 @@ def return_to_key_form() -> Response:
 def return_to_link_form() -> Response:
     """Lead back to the form from a reload of its error page, such as "Cookies are blocked"."""
     return redirect(url_for(".open_link"))
-
-
-@bp.post("/teach/sign-out")
-def sign_out() -> Response:
-    validate_form()
-    auth.sign_out()
-    return redirect(url_for(".index"), 303)
 
 
 @bp.post("/teach")
