@@ -61,7 +61,8 @@ async function sendVote(vote) {
 
 async function checkIn(fields) {
   const response = await post(`${url}/check-in`, fields).catch(() => null);
-  if (response?.status === 403) location.reload(); // Everyone was asked to rejoin while this page was disconnected.
+  // While this page was disconnected, everyone was asked to rejoin, or the class's link stopped working.
+  if ([403, 404].includes(response?.status)) location.reload();
   return response;
 }
 

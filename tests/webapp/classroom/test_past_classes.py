@@ -2,6 +2,7 @@
 
 import random
 import re
+import shutil
 import time
 from contextlib import closing
 
@@ -140,6 +141,7 @@ def test_a_day_after_the_end_the_links_stop_working_and_only_counts_are_left(ope
     open_class()
     assert [classroom.page(path) for path in ("report", "report.csv")] == reports
     assert classroom.page("handout")
+    assert classroom.page("speaker/stream").startswith("event: ended")  # A window that slept goes on to the report.
 
 
 def test_teach_lists_a_past_class_with_its_dates_and_renews_only_the_instructors_cookie(classroom, clock, sign_in):
@@ -312,6 +314,14 @@ def test_the_reveal_and_the_report_agree_after_any_presses(open_class, plan):
             classroom.post("move", command=command, version=classroom.room.version)
 
     assert revealed_rounds >= {1, 2}
+
+
+@pytest.mark.parametrize("database_url", ["sqlite"], indirect=True)
+def test_a_copy_of_only_the_main_sqlite_file_has_a_class_that_has_just_ended(open_class, database_url, tmp_path):
+    teach_everything(open_class)
+
+    with closing(open_database(shutil.copy(database_url, tmp_path / "copy.sqlite3"))) as copy:
+        assert count_rows(copy, "rooms", "votes") == [1, 6]
 
 
 def prune(database_url, *options):

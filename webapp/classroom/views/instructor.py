@@ -57,7 +57,10 @@ PAST_CLASSES_ON_TEACH = 5
 PAST_CLASSES_PER_PAGE = 25
 MAX_PAGE = 100_000
 
-bp.add_app_template_global(MAX_HANDS, "MAX_HANDS")
+
+@bp.app_template_global()
+def max_hands() -> int:
+    return MAX_HANDS
 
 
 @bp.app_template_filter()
@@ -166,7 +169,7 @@ def show(room_id: str, view: View) -> str | Response:
 
 @bp.get("/teach/<room_id>/<any(speaker, projector, remote):view>/stream")
 def stream(room_id: str, view: View) -> Response:
-    return rendering.stream_fragments(_get_controlled_room(room_id), view)
+    return rendering.stream_fragments(_get_kept_room(room_id), view)
 
 
 @bp.post("/teach/<room_id>/move")

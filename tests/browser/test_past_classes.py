@@ -1,0 +1,122 @@
+"""A class on a shared server: its show of hands, other computers, its end and its report."""
+
+import sqlite3
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+from browser_helpers import Server
+from playwright.sync_api import expect
+
+KEY = "correct horse battery staple"
+PLAN = "# Monday\n## Acks\n? Who acks?\n- The queue\n- [x] The worker\n"
+DAY_S = 24 * 3600
+
+
+@pytest.fixture(scope="module")
+def server():
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("QUEUE_LAB_INSTRUCTOR_KEY", KEY)
+        server = Server()
+    with server:
+        yield server
+
+
+@pytest.fixture
+def sign_in(open_page):
+    def sign_in(**options):
+        page = open_page("/teach", **options)
+        page.locator("[name=key]").fill(KEY)
+        page.keyboard.press("Enter")
+        expect(page.get_by_role("heading", name="Write your own")).to_be_visible()
+        return page
+
+    return sign_in
+
+
+def open_vote(page, plan_id):
+    """Save PLAN, start a class from it, and open its vote in the speaker window."""
+    started = page.request.post(f"/teach/plans/{plan_id}", form={"plan": PLAN, "version": 0, "action": "start"})
+    page.goto(started.url)
+    for phase in ("showing", "voting"):
+        page.locator("#command-next").click()
+        expect(page.locator("#class-screen")).to_have_attribute("data-phase", phase)
+    return page
+
+
+def test_a_count_of_hands_over_the_limit_is_refused_beside_its_field_and_no_part_of_it_counts(sign_in, violations):
+    speaker = open_vote(sign_in(), "1" * 32)
+    speaker.get_by_text("Add a show of hands").click()
+    first, second = (speaker.locator(f"#class-hands [name={letter}]") for letter in "AB")
+    first.press_sequentially("12")
+    second.press_sequentially("150")
+    expect(speaker.locator(".voted b")).to_have_text("162 voted")
+
+    second.press("0")
+    expect(speaker.locator(".voted b")).to_have_text("12 voted")
+    expect(second).to_have_value("1500")
+    expect(second).to_have_accessible_description("Enter a whole number from 0 to 1,000. The saved count is 0.")
+
+    first.select_text()
+    first.press_sequentially("2000")
+    second.fill("15")
+    expect(speaker.locator(".voted b")).to_have_text("27 voted")
+    expect(first).to_have_accessible_description("Enter a whole number from 0 to 1,000. The saved count is 12.")
+    expect(second).not_to_have_attribute("aria-invalid", "true")
+    assert violations(speaker) == []
+
+
+def test_the_speaker_sees_another_computer_continue_the_class_and_can_shut_it_out(sign_in):
+    plan_id = "2" * 32
+    speaker = open_vote(sign_in(), plan_id)
+    lectern = sign_in(errors=("status of 403",))
+    lectern.goto(f"/teach/plans/{plan_id}")
+    lectern.get_by_role("link", name="Continue here").click()
+    lectern.wait_for_url("**/speaker")
+    expect(speaker.locator("#class-continued", has_text="Another computer continued this class")).to_be_visible()
+    expect(lectern.locator("#class-continued")).to_be_hidden()
+
+    speaker.get_by_text("More students than people?", exact=True).click()
+    speaker.get_by_role("button", name="Make everyone rejoin").click()
+
+    expect(lectern.get_by_text("Only the instructor of this class")).to_be_visible()
+    expect(speaker.locator("#class-continued")).to_be_hidden()
+    lectern.goto(f"/teach/plans/{plan_id}")
+    expect(lectern.get_by_role("link", name="Continue here")).to_have_count(0)
+
+
+def test_a_students_page_that_slept_until_its_link_expired_says_so(sign_in, open_page, server):
+    speaker = open_vote(sign_in(), "4" * 32)
+    room_id = speaker.url.split("/")[-2]
+    speaker.close()
+    student = open_page(f"/class/{room_id}", errors=("status of 404",))
+    expect(student.locator("#vote")).to_be_visible()
+    with closing(sqlite3.connect(Path(server.data.name, "queue-lab.sqlite3"))) as database, database:
+        database.execute("UPDATE rooms SET moved_at = 0, expires_at = ? WHERE id = ?", (2 * DAY_S, room_id))
+
+    student.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
+
+    expect(student.get_by_text("it ended more than a day ago")).to_be_visible()
+
+
+def test_a_class_that_nobody_ends_becomes_a_report_that_teach_lists_until_it_is_deleted(sign_in, server, violations):
+    page = open_vote(sign_in(timezone_id="Africa/Lagos", locale="en-GB"), "3" * 32)
+    moved_at = 1_700_000_000  # 14 November 2023, 22:13 UTC
+    with closing(sqlite3.connect(Path(server.data.name, "queue-lab.sqlite3"))) as database, database:
+        query = "UPDATE rooms SET moved_at = ? WHERE saved_plan_id = ?"
+        database.execute(query, (moved_at, "3" * 32))
+        database.commit()
+        page.wait_for_url("**/report")
+        database.execute("UPDATE rooms SET expires_at = ? WHERE moved_at = ?", (moved_at + 2 * DAY_S, moved_at))
+
+    page.get_by_role("main").get_by_role("link", name="Teach").click()
+    expect(page.locator("#past-classes")).to_contain_text("Ended 15 Nov 2023, 23:13")
+    expect(page.locator("#past-classes")).to_contain_text("Kept until 19 Dec 2024")
+    assert violations(page) == []
+    page.get_by_role("link", name="View the report").click()
+    page.get_by_text("Delete", exact=True).click()
+    assert violations(page) == []
+    page.get_by_role("button", name="Delete this report for good").click()
+
+    expect(page.get_by_role("heading", name="Your plans")).to_be_visible()
+    expect(page.locator("#past-classes")).to_have_count(0)
