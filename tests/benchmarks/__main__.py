@@ -4,7 +4,18 @@ import argparse
 import os
 import platform
 
-from tests.benchmarks import attacks, choices, classes, explorer, final_round, hardened_queue, pages, streams, waits
+from tests.benchmarks import (
+    attacks,
+    choices,
+    classes,
+    explorer,
+    final_round,
+    hardened_queue,
+    pages,
+    past_classes,
+    streams,
+    waits,
+)
 from tests.benchmarks.extras import playground  # extras
 from tests.benchmarks.harness import TABLE_HEADER
 from tests.benchmarks.servers import raise_open_file_limit
@@ -17,6 +28,7 @@ BENCHMARKS = {
     "explorer": explorer.run,
     "streams": streams.run,
     "class": classes.run,
+    "past-classes": past_classes.run,
     "choices": choices.run,
     "pages": pages.run,
     "attacks": attacks.run,
