@@ -60,6 +60,20 @@ def test_find_looks_again_until_the_element_appears_or_its_time_is_up():
         find(driver, ".diagram", timeout_ms=300)
 
 
+def test_an_answer_waits_while_the_server_is_down_and_another_page_sends_it(driver):
+    with Server() as server:
+        driver.get(f"{server.url}/redelivery/short-lease")
+        server.kill()
+        find(driver, Stage.QUESTION_OPTION).click()
+        find(driver, "#save-waiting:not([hidden])")
+        driver.get("about:blank")
+
+        server.start()
+        driver.get(f"{server.url}/progress")
+
+        find(driver, "[aria-labelledby=h-predictions] .is-done")
+
+
 def test_learner_steps_crashes_answers_and_solves_an_exercise(driver, server):
     from selenium.common import WebDriverException
     from selenium.webdriver.support.wait import WebDriverWait

@@ -3,23 +3,27 @@
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 
+from flask import g
 from werkzeug.exceptions import TooManyRequests
 
 from lessons.authoring.predictions import Prediction
 from lessons.build_it.reviews import REVIEWS, Review
 from lessons.catalog.contents import Chapter
 from webapp.db import DatabaseUnavailable
-from webapp.learners import identity
+from webapp.learners import identity, outbox
 from webapp.learners.repository import Learner
 
 
 def load(chapter: Chapter, unsaved: str = "") -> dict[str, str]:
     """Return the chosen option's key for each answered question. `unsaved` is an extra "name.key" from the URL."""
     unsaved_name, _, unsaved_key = unsaved.partition(".")
-    keys = {unsaved_name: unsaved_key}
+    saved_keys = {}
     with suppress(DatabaseUnavailable):
         saved = identity.read(lambda learner: learner.predictions(chapter.slug)) or {}
-        keys |= {name.removeprefix(f"{chapter.slug}/"): prediction.answer for name, prediction in saved.items()}
+        saved_keys = {name.removeprefix(f"{chapter.slug}/"): first.answer for name, first in saved.items()}
+    if unsaved_name not in saved_keys:
+        g.unsaved_answer = f"{chapter.slug}/{unsaved_name}"
+    keys = {unsaved_name: unsaved_key} | saved_keys
     return {
         prediction.name: keys[prediction.name]
         for prediction in chapter.predictions
@@ -27,11 +31,19 @@ def load(chapter: Chapter, unsaved: str = "") -> dict[str, str]:
     }
 
 
+def is_unsaved(name: str) -> bool:
+    """Return whether the page being rendered shows an answer to "chapter-slug/name" that couldn't be saved."""
+    return g.get("unsaved_answer") == name
+
+
 def save(chapter: Chapter, prediction: Prediction, key: str) -> tuple[str, Learner | None]:
-    """Save an answer. Returns the answer that counts (the first), and the learner, or None if nothing was saved."""
+    """Save an answer. Returns the answer that counts (the first), and the learner, or None if nothing was saved.
+
+    For the outbox, which will try again, a failure raises DatabaseUnavailable or TooManyRequests instead.
+    """
     name = f"{chapter.slug}/{prediction.name}"
     verdicts = {option.key: option.correct for option in prediction.options}
-    return _try_saving(key, lambda learner: _save_first(learner, name, key, verdicts))
+    return _try_saving(name, key, lambda learner: _save_first(learner, name, key, verdicts))
 
 
 def load_reviews() -> dict[int, str]:
@@ -56,7 +68,7 @@ def save_review(review: Review, key: str) -> tuple[str, Learner | None]:
             learner.mark_exercise_solved(review.slug)
         return first
 
-    return _try_saving(key, update)
+    return _try_saving(review.question_name, key, update)
 
 
 def _save_first(learner: Learner, name: str, key: str, verdicts: Mapping[str, bool]) -> str:
@@ -70,8 +82,12 @@ def _save_first(learner: Learner, name: str, key: str, verdicts: Mapping[str, bo
     return learner.save_prediction(name, key, correct)
 
 
-def _try_saving(key: str, update: Callable[[Learner], str]) -> tuple[str, Learner | None]:
-    with suppress(DatabaseUnavailable, TooManyRequests):
+def _try_saving(name: str, key: str, update: Callable[[Learner], str]) -> tuple[str, Learner | None]:
+    try:
         learner, first = identity.write(update)
-        return first, learner
-    return key, None
+    except (DatabaseUnavailable, TooManyRequests):
+        if outbox.is_save():
+            raise
+        g.unsaved_answer = name
+        return key, None
+    return first, learner

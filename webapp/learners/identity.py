@@ -1,17 +1,22 @@
 """The current request's learner: the cookie that identifies them, and transactions on their progress."""
 
 import math
+import os
 from collections.abc import Callable
+from contextlib import suppress
 from typing import TypeVar
 
-from flask import Response, after_this_request, request
-from werkzeug.exceptions import TooManyRequests
+from flask import Response, after_this_request, g, request
+from werkzeug.exceptions import Gone, TooManyRequests
 
+from webapp.db import DatabaseUnavailable
 from webapp.db.cookies import read_scoped_cookie, scope_cookie_name
 from webapp.db.extension import get_database
 from webapp.db.rate_limit import SharedRateLimit
+from webapp.db.sqlite import SQLiteDatabase
 from webapp.http.rate_limit import client_network
 from webapp.http.urls import link
+from webapp.learners import outbox
 from webapp.learners.repository import Learner, create_learner, find_learner, find_learner_for_update
 
 COOKIE = "learner"
@@ -36,9 +41,27 @@ def read(query: Callable[[Learner], T]) -> T | None:
     if not (cookie := token()):
         return None
     after_this_request(private)
+    g.learner_token = cookie  # `owner()` has to trust the cookie if the database can't be read.
     with get_database().transaction() as connection:
-        learner = find_learner(connection, cookie)
-        return query(learner) if learner else None
+        if learner := find_learner(connection, cookie):
+            return query(learner)
+    g.learner_token = ""
+    return None
+
+
+def owner() -> str:
+    """Return the owner of the saves that the page being rendered will make. See `outbox`."""
+    database = get_database()
+    if isinstance(database, SQLiteDatabase) and not os.path.exists(database.path):
+        return outbox.name_owner("", "")  # Reading the lesson doesn't create the file.
+    try:
+        database_id = database.public_id()
+    except DatabaseUnavailable:
+        return outbox.name_owner("", "")
+    if "learner_token" not in g:
+        with suppress(DatabaseUnavailable):
+            read(lambda learner: None)
+    return outbox.name_owner(database_id, g.get("learner_token", ""))
 
 
 def write(update: Callable[[Learner], T]) -> tuple[Learner, T]:
@@ -47,7 +70,7 @@ def write(update: Callable[[Learner], T]) -> tuple[Learner, T]:
     A request without a known token gets a new learner, so pass the response to `remember()`. A new learner always gets
     a new token, so an attacker can't plant one that they know (session fixation).
 
-    Raises DatabaseUnavailable and TooManyRequests.
+    Raises DatabaseUnavailable, TooManyRequests, and Gone for a save whose learner has been deleted.
     """
     database = get_database()
     database.public_id()  # `remember()` needs it, and mustn't fail after the progress has been saved.
@@ -55,6 +78,8 @@ def write(update: Callable[[Learner], T]) -> tuple[Learner, T]:
         with database.transaction(write=True) as connection:
             if learner := find_learner_for_update(connection, cookie):
                 return learner, update(learner)
+    if outbox.names_learner():
+        raise Gone(outbox.LEARNER_GONE)
     enforce_limit(NEW_LEARNERS, client_network(request))
     with database.transaction(write=True) as connection:
         learner = create_learner(connection)
@@ -78,6 +103,11 @@ def remember(response: Response, learner: Learner) -> Response:
         name, learner.token, COOKIE_MAX_AGE_S, path=link("/"), httponly=True, samesite="Lax", secure=secure
     )
     return response
+
+
+def confirm(learner: Learner) -> Response:
+    """Return the response that tells a script that its save is stored."""
+    return remember(outbox.confirm(learner.token), learner)
 
 
 def forget(response: Response) -> Response:

@@ -27,7 +27,7 @@ class AttemptQuestion:
 class Attempt:
     """A quiz attempt.
 
-    A saved attempt's `id` counts from 1 for each learner. An attempt that couldn't be saved is kept in its URL instead,
+    A saved attempt's `id` counts from 1 for each learner. An attempt that isn't saved yet is kept in its URL instead,
     and its `id` is a signed string that holds its state.
     """
 
@@ -56,6 +56,21 @@ class Attempt:
         if questions[number - 1].right is None:
             questions[number - 1] = replace(questions[number - 1], answer=answer, right=right, answered_at=now())
         return replace(self, questions=tuple(questions))
+
+    def agrees_with(self, other: "Attempt") -> bool:
+        """Return whether two copies of an attempt have the same answer to every question that both have answered."""
+        for mine, theirs in zip(self.questions, other.questions, strict=True):
+            if mine.right is None or theirs.right is None:
+                continue
+            # An answer's text is empty if there was no room for it.
+            if mine.right != theirs.right or (mine.answer and theirs.answer and mine.answer != theirs.answer):
+                return False
+        return True
+
+    def with_answers_of(self, other: "Attempt") -> "Attempt":
+        """Return a copy in which the unanswered questions have the answers of another copy of the attempt."""
+        pairs = zip(self.questions, other.questions, strict=True)
+        return replace(self, questions=tuple(theirs if mine.right is None else mine for mine, theirs in pairs))
 
 
 @dataclass(frozen=True)

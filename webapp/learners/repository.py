@@ -16,6 +16,8 @@ MAX_ATTEMPTS = 500
 MAX_ANSWER_BYTES = 200_000
 
 PRUNE_BATCH_SIZE = 500
+# No request is this late. If a place seems older than that, the browser's clock has been set back.
+MAX_LATENESS_MS = 600_000
 
 
 class TooManyAttempts(ValueError):
@@ -84,17 +86,22 @@ class Learner:
         """Record that a goal was reached. The earliest time is kept."""
         self._complete("goal", goal_id, at)
 
-    def save_place(self, url: str) -> None:
-        """Save the URL that the learner can resume at."""
-        self._connection.execute("UPDATE learners SET place = ? WHERE id = ?", (url, self.id))
+    def save_place(self, url: str, made_at_ms: int | None = None) -> None:
+        """Save the URL that the learner can resume at, unless the browser recorded the saved one after `made_at_ms`."""
+        query = "SELECT place_made_at_ms FROM learners WHERE id = ?"
+        (saved_at_ms,) = self._connection.execute(query, (self.id,)).fetchone()
+        if made_at_ms and saved_at_ms and 0 < saved_at_ms - made_at_ms < MAX_LATENESS_MS:
+            return
+        self._connection.execute(
+            "UPDATE learners SET place = ?, place_made_at_ms = ? WHERE id = ?",
+            (url, made_at_ms or saved_at_ms, self.id),
+        )
 
     def save_prediction(self, name: str, answer: str, right: bool | None, at: str | None = None) -> str:
-        """Save an answer to a prediction unless there is an earlier one, and return the answer that counts."""
+        """Save an answer to a prediction unless it already has one, and return the answer that counts."""
         self._connection.execute(
             "INSERT INTO predictions (learner_id, name, answer, is_right, answered_at) VALUES (?, ?, ?, ?, ?)"
-            " ON CONFLICT (learner_id, name) DO UPDATE"
-            " SET answer = excluded.answer, is_right = excluded.is_right, answered_at = excluded.answered_at"
-            " WHERE excluded.answered_at < predictions.answered_at",
+            " ON CONFLICT (learner_id, name) DO NOTHING",
             (self.id, name, answer, right, at or now()),
         )
         query = "SELECT answer FROM predictions WHERE learner_id = ? AND name = ?"
@@ -136,23 +143,51 @@ class Learner:
         if result.rowcount:
             self._answer_bytes_left -= _json_size(answer)
 
-    def merge(self, other: Progress) -> None:
-        """Add imported progress without losing any. Merging twice changes nothing. Raises TooManyAttempts."""
+    def save_attempt(self, attempt: Attempt) -> int:
+        """Save an attempt's answers, where there are none yet, and return its ID. Raises TooManyAttempts.
+
+        An attempt that has been kept in a URL is added the first time.
+        """
+        copies = [saved for saved in self.attempts() if _fingerprint(saved) == _fingerprint(attempt)]
+        if not copies:
+            return int(self.add_attempt(attempt.questions, attempt.started_at).id)
+        match = next((copy for copy in copies if copy.id == attempt.id), copies[0])  # An import can add a second copy.
+        self._save_answers(int(match.id), attempt.questions)
+        return int(match.id)
+
+    def merge(self, other: Progress) -> int:
+        """Add imported progress without replacing any, and return how many of its predictions differ from those saved.
+
+        Merging twice changes nothing. Raises TooManyAttempts.
+        """
         for slug, at in other.chapters.items():
             self.mark_chapter_read(slug, at)
         for slug, at in other.exercises.items():
             self.mark_exercise_solved(slug, at)
         for goal_id, at in other.goals.items():
             self.mark_goal_reached(goal_id, at)
+        differing = 0
         for name, prediction in other.predictions.items():
-            self.save_prediction(name, prediction.answer, prediction.right, prediction.at)
-        existing = {_fingerprint(attempt): attempt for attempt in self.attempts()}
-        for attempt in other.attempts:
-            if match := existing.get(_fingerprint(attempt)):
-                self._save_answers(int(match.id), attempt.questions)
-            else:
-                existing[_fingerprint(attempt)] = self.add_attempt(attempt.questions, attempt.started_at)
+            if self.save_prediction(name, prediction.answer, prediction.right, prediction.at) != prediction.answer:
+                differing += 1
+        self._merge_attempts(other.attempts)
         self._connection.execute("UPDATE learners SET place = coalesce(place, ?) WHERE id = ?", (other.place, self.id))
+        return differing
+
+    def _merge_attempts(self, imported: tuple[Attempt, ...]) -> None:
+        """Add each attempt's answers to its saved copy. If two browsers answered it differently, keep both copies."""
+        copies: defaultdict[object, list[Attempt]] = defaultdict(list)
+        for saved in self.attempts():
+            copies[_fingerprint(saved)].append(saved)
+        for attempt in imported:
+            saved_copies = copies[_fingerprint(attempt)]
+            agreeing = [copy for copy in saved_copies if copy.agrees_with(attempt)]
+            if not agreeing:
+                saved_copies.append(self.add_attempt(attempt.questions, attempt.started_at))
+            elif not any(copy.with_answers_of(attempt) == copy for copy in agreeing):
+                match = agreeing[0]
+                self._save_answers(int(match.id), attempt.questions)
+                saved_copies[saved_copies.index(match)] = match.with_answers_of(attempt)
 
     @cached_property
     def _answer_bytes_left(self) -> int:

@@ -41,11 +41,12 @@ class ChapterSummary:
 class ProgressSummary:
     """Progress for templates.
 
-    `chapters` has the numbered chapters. `read` and `solved` map the slug of any page or exercise to the time it was
-    completed.
+    `chapters` has the numbered chapters, and `pages` also the recap and the optional pages. `read` and `solved` map the
+    slug of any page or exercise to the time it was completed.
     """
 
     chapters: list[ChapterSummary]
+    pages: list[ChapterSummary]
     read: dict[str, str]
     solved: dict[str, str]
     exercise_titles: dict[str, str]
@@ -93,6 +94,7 @@ def summarize(progress: Progress) -> ProgressSummary:
     finished_attempts = [attempt for attempt in progress.attempts if attempt.first_unanswered is None]
     return ProgressSummary(
         chapters=[chapter for chapter in chapters if chapter.number],
+        pages=chapters,
         read={chapter.slug: chapter.read_at for chapter in chapters if chapter.read_at},
         solved={slug: solved[slug] for slug in exercise_titles if slug in solved},
         exercise_titles=exercise_titles,

@@ -18,8 +18,15 @@ from webapp.http.exceptions import BadRequestError, NotFoundError
 from webapp.http.rate_limit import client_network
 from webapp.http.urls import link, without_root
 from webapp.http.validation import validate_form, validate_query
-from webapp.learners import curriculum, identity, places
-from webapp.learners.export import EXPECTED_FILE, MAX_FILE_BYTES, export_progress, invalid_field, parse_export
+from webapp.learners import curriculum, identity, outbox, places
+from webapp.learners.export import (
+    EXPECTED_FILE,
+    MAX_FILE_BYTES,
+    ParsedFile,
+    export_progress,
+    invalid_field,
+    parse_export,
+)
 from webapp.learners.models import Progress
 from webapp.learners.repository import MAX_ATTEMPTS, Learner, TooManyAttempts, delete_learner
 from webapp.learners.summary import progress_context
@@ -34,9 +41,12 @@ MIN_IMPORT_COST_BYTES = 10_000  # Small files count as this much against IMPORTE
 LIVE_ENDPOINTS = ("instructor.show", "student.show")
 # Scripts call these while the learner reads.
 BACKGROUND_ENDPOINTS = ("progress.save_place", "progress.mark_read", "progress.mark_solved")
+# What an import reports: entries skipped, answers that differed, and files of code that were added or set aside.
+COUNTS = ("skipped", "differed", "added", "aside")
 
 bp = Blueprint("progress", __name__)
 bp.after_request(identity.private)
+bp.add_app_template_global(identity.owner, "save_owner")
 
 
 @bp.app_errorhandler(DatabaseUnavailable)
@@ -51,7 +61,7 @@ def database_unavailable(error: DatabaseUnavailable) -> Response:
         title = "Not saved"
         outcome = "your change was not saved"
     message = f"The server can't reach its database, so {outcome}. The lessons still work. Try again in a moment."
-    if request.endpoint in BACKGROUND_ENDPOINTS and _is_fetch():
+    if outbox.is_save() or (request.endpoint in BACKGROUND_ENDPOINTS and _is_fetch()):
         return jsonify(saved=False, message=message)  # A 503 would log a console error on every page.
     if request.method != "GET":
         return identity.private(errors.error_response(503, title, message))
@@ -61,13 +71,17 @@ def database_unavailable(error: DatabaseUnavailable) -> Response:
     return identity.private(response)
 
 
+@bp.before_app_request
+def check_owner_of_save() -> None:
+    if outbox.is_save():
+        outbox.check_owner(identity.token())
+
+
 @bp.get("/progress")
 def page() -> str:
-    validate_query({"imported": ("1",), "skipped": (), "deleted": ("1",), "code": ("kept",)})
-    skipped = request.args.get("skipped", "0")
-    if not re.fullmatch(r"[0-9]{1,6}", skipped):
-        raise BadRequestError([params.invalid_value("skipped", skipped, "an integer from 0 to 999999")])
-    return render_template("progress/index.html", **progress_context(), skipped=int(skipped))
+    validate_query({"imported": ("1",), "deleted": ("1",), "code": ("kept", "left-out")} | dict.fromkeys(COUNTS, ()))
+    counts = {name: _parse_count(name) for name in COUNTS}
+    return render_template("progress/index.html", **progress_context(), counts=counts)
 
 
 @bp.post("/progress/place/<slug>")
@@ -99,15 +113,24 @@ def export() -> Response:
 
 @bp.post("/progress/import")
 def import_file() -> Response:
-    progress, skipped = _parse_upload()
+    progress, skipped, has_code = _parse_upload()
     if progress.place and not places.describe_place(progress.place):
         progress = replace(progress, place=None)  # The chapter no longer exists.
+
+    def merge(learner: Learner) -> int:
+        for name, saved in learner.predictions().items():
+            if name in progress.predictions and not curriculum.judge_prediction(name, saved.answer):
+                learner.delete_prediction(name)  # It is no longer an option, so the page shows no answer.
+        return learner.merge(progress)
+
     try:
-        learner, _ = identity.write(lambda learner: learner.merge(progress))
+        learner, differed = identity.write(merge)
     except TooManyAttempts:
         allowed = f"at most {MAX_ATTEMPTS} attempts, including those already saved"
         raise _import_failed(invalid_field("quiz", allowed)) from None
-    return identity.remember(_see_other(url_for(".page", imported=1, skipped=skipped or None)), learner)
+    code = "left-out" if has_code else None
+    url = url_for(".page", imported=1, skipped=skipped or None, differed=differed or None, code=code)
+    return identity.remember(_see_other(url), learner)
 
 
 @bp.get("/progress/delete")
@@ -124,6 +147,13 @@ def delete() -> Response:
     return identity.forget(_see_other(url_for(".page", deleted=1, code=code)))
 
 
+def _parse_count(name: str) -> int:
+    text = request.args.get(name, "0")
+    if not re.fullmatch(r"[0-9]{1,6}", text):
+        raise BadRequestError([params.invalid_value(name, text, "an integer from 0 to 999999")])
+    return int(text)
+
+
 def _record_visit(slug: str, finished: bool) -> Response:
     """Save the form's `place` and the goals reached there."""
     if slug not in curriculum.chapter_titles():
@@ -137,7 +167,7 @@ def _record_visit(slug: str, finished: bool) -> Response:
     goals = _goals_reached_at(place)
 
     def update(learner: Learner) -> None:
-        learner.save_place(place)
+        learner.save_place(place, outbox.made_at_ms())
         if finished:
             learner.mark_chapter_read(slug)
         for goal_id in goals:
@@ -166,7 +196,7 @@ def _goals_reached_at(url: str) -> list[str]:
         return []
 
 
-def _parse_upload() -> tuple[Progress, int]:
+def _parse_upload() -> ParsedFile:
     """Check the uploaded file's size and the rate limits, and return what `parse_export` reads from the file."""
     too_large = invalid_field("file", f"at most {MAX_FILE_BYTES:,} bytes")
     try:
@@ -195,8 +225,7 @@ def _import_failed(error: params.ValidationError, status: int = 400) -> BadReque
 
 def _saved(learner: Learner, next_url: str) -> Response:
     """Confirm a write: with JSON for a script, and with a redirect for a plain form."""
-    response = jsonify(saved=True) if _is_fetch() else _see_other(next_url)
-    return identity.remember(response, learner)
+    return identity.confirm(learner) if _is_fetch() else identity.remember(_see_other(next_url), learner)
 
 
 def _see_other(url: str) -> Response:

@@ -1,26 +1,220 @@
-// Sends the learner's progress to the server.
+// @ts-check
+// The owner of the outbox. Every page of the site loads this module, which sends the waiting saves in order until the
+// server confirms or refuses each one. A repeat is harmless, so a save is simply sent again if its answer is lost.
+//
+// Events on `document`: "progress:settled" when a save has left the outbox (`detail.isRefused`), and "progress:deleted".
 
-import { showStatus } from "./status.js";
+import { adopt, hasLearner, judge, LEASE_MS, maySend, nextTime, retryDelayMs, TIMEOUT_MS } from "./outbox.js";
+import * as storage from "./outbox-storage.js";
+import { hideWaiting, showRefusal, showWaiting } from "./saving-notice.js";
 
-const TIMEOUT_MS = 3_000;
+/** @typedef {import("./outbox.js").Save} Save */
 
-/** Post to one of the progress endpoints. Rejects unless the server confirms that it saved the change. */
-export async function postProgress(url, body) {
-  const response = await fetch(url, {
-    method: "POST",
-    body,
-    headers: { Accept: "application/json" },
-    signal: AbortSignal.timeout(TIMEOUT_MS),
-    keepalive: true, // The request may be sent while the page unloads.
-  });
-  if (!response.ok || !(await response.json()).saved) throw new Error("Progress was not saved");
+const NOTICE_DELAY_MS = 2_500; // A save that is confirmed sooner needs no notice.
+const LEASE_POLL_MS = 1_000;
+const LEASE_SETTLE_MS = 100;
+const FLUSH_MS = 1_000;
+
+// crypto.randomUUID() and Web Locks need HTTPS, which a class on a local network doesn't have.
+const randomId = () => crypto.getRandomValues(new Uint32Array(2)).join("-");
+const sleep = (/** @type {number} */ ms) => new Promise((resolve) => setTimeout(resolve, ms));
+
+const tab = randomId();
+/** The owners that belong to another database. Their saves stay in storage, and this page ignores them. */
+const elsewhere = new Set();
+let owner = document.querySelector("meta[name=save-owner]")?.getAttribute("content") ?? ".";
+let failures = 0;
+let retryTimer = 0;
+let noticeTimer = 0;
+let isLeaving = false;
+let request = new AbortController();
+/** @type {Promise<void> | null} */
+let sending = null;
+/** @type {Save[]} */
+let lastSeen = [];
+
+/** Return the saves that are waiting, oldest first. */
+export const listWaiting = () => storage.list().filter((save) => !elsewhere.has(save.owner));
+
+/**
+ * Return the form of the oldest save that this page's learner has waiting for a URL, or null if there is none.
+ * @param {string} url
+ */
+export function findWaiting(url) {
+  const isOurs = (/** @type {Save} */ save) => adopt(save.owner, owner) === adopt(owner, save.owner);
+  const save = listWaiting().find((save) => save.url === toPath(url) && isOurs(save));
+  return save ? new URLSearchParams(save.body) : null;
 }
 
-/** Save that an exercise, a round or a review is solved, and tell the learner if that fails. Never rejects. */
-export async function saveSolved(url) {
+/**
+ * Put a save in the outbox. It will be posted to `url` as a form, from this page or a later one.
+ * @param {string} url
+ * @param {Record<string, string>} [fields]
+ */
+export function save(url, fields = {}) {
+  const madeAtMs = nextTime(storage.list(), Date.now());
+  storage.put({ id: randomId(), owner, madeAtMs, url: toPath(url), body: String(new URLSearchParams(fields)) });
+  refresh();
+  send();
+}
+
+/** Send what is waiting now, and wait at most `limitMs` for that. Resolves to whether the outbox is empty. */
+export async function flush(limitMs = FLUSH_MS) {
+  const deadlineMs = performance.now() + limitMs;
+  send();
+  // Another tab may be the one that is sending, so watch the outbox instead of this tab's request.
+  while (listWaiting().length && (sending || !failures) && performance.now() < deadlineMs) await sleep(20);
+  return !listWaiting().length;
+}
+
+/** Delete what is waiting, in every tab, because the learner is deleting their progress. */
+export function deleteWaiting() {
+  forgetLearner();
+  storage.signalDeletion();
+}
+
+function forgetLearner() {
+  request.abort();
+  for (const save of storage.list()) storage.remove(save);
+  owner = `${owner.split(".")[0]}.`;
+  lastSeen = [];
+  refresh();
+  document.dispatchEvent(new CustomEvent("progress:deleted"));
+}
+
+/** @param {string} url */
+function toPath(url) {
+  const { pathname, search } = new URL(url, location.href);
+  return pathname + search;
+}
+
+/** Bring the page up to date with the outbox. */
+function refresh(isRefused = false) {
+  const waiting = listWaiting();
+  const hasSettled = lastSeen.some(({ id }) => !waiting.some((save) => save.id === id));
+  lastSeen = waiting;
+  if (!waiting.length) {
+    failures = 0;
+    clearTimeout(noticeTimer);
+    noticeTimer = 0;
+    hideWaiting();
+  } else if (failures) {
+    showWaiting(storage.hasUnstored());
+  } else {
+    noticeTimer ||= setTimeout(() => showWaiting(storage.hasUnstored()), NOTICE_DELAY_MS);
+  }
+  if (hasSettled) document.dispatchEvent(new CustomEvent("progress:settled", { detail: { isRefused } }));
+}
+
+/** Start sending, unless this tab already is. */
+function send() {
+  if (sending || !listWaiting().length) return;
+  clearTimeout(retryTimer);
+  sending = sendInOrder().then((delayMs) => {
+    sending = null;
+    releaseLease();
+    refresh();
+    retryTimer = setTimeout(send, delayMs);
+  });
+}
+
+/** Send until the outbox is empty, a save fails or another tab is sending. Returns how long to wait before the next try. */
+async function sendInOrder() {
+  for (let [next] = listWaiting(); next; [next] = listWaiting()) {
+    if (!maySend(storage.readLease(), tab, Date.now())) return LEASE_POLL_MS;
+    // A page that is closing couldn't give the lease back, and the next page would have to wait for it.
+    if (!isLeaving) storage.writeLease({ tab, untilMs: Date.now() + LEASE_MS });
+    if (!hasLearner(next.owner)) {
+      // Two tabs can take the lease at the same moment. That is harmless, except for the save that creates the learner:
+      // each would get a cookie, and one would be lost. So wait to see whose lease stands.
+      await sleep(LEASE_SETTLE_MS);
+      if (isLeaving || !maySend(storage.readLease(), tab, Date.now())) return LEASE_POLL_MS;
+      if (listWaiting()[0]?.id !== next.id) continue;
+    }
+    const verdict = await post(next);
+    if (verdict.kind === "retry") return retryDelayMs(++failures, Math.random());
+    settle(next, verdict);
+  }
+  return 0;
+}
+
+/** @param {Save} save */
+async function post(save) {
+  const attempt = new AbortController();
+  request = attempt;
+  const timer = setTimeout(() => attempt.abort(), TIMEOUT_MS);
   try {
-    await postProgress(url);
+    const response = await fetch(save.url, {
+      method: "POST",
+      body: new URLSearchParams(save.body),
+      headers: { Accept: "application/json", "Save-Owner": save.owner, "Save-Made-At": String(save.madeAtMs) },
+      signal: attempt.signal,
+      // A request may outlive its page, unless its answer could replace the cookie that the next page has got by then.
+      keepalive: hasLearner(save.owner),
+    });
+    return judge(response.status, await response.json().catch(() => ({})));
   } catch {
-    showStatus("Couldn't save your progress.");
+    return judge(0, null);
+  } finally {
+    clearTimeout(timer);
   }
 }
+
+/**
+ * @param {Save} save
+ * @param {import("./outbox.js").Verdict} verdict
+ */
+function settle(save, verdict) {
+  failures = 0;
+  if (verdict.kind === "other-database") {
+    elsewhere.add(save.owner);
+    if (save.owner === owner) showRefusal("The server now uses another database. Reload the page.");
+    return;
+  }
+  storage.remove(save);
+  if (verdict.kind === "refused") showRefusal(verdict.reason);
+  if (verdict.owner) {
+    owner = adopt(owner, verdict.owner);
+    for (const other of storage.list()) {
+      if (adopt(other.owner, verdict.owner) !== other.owner) storage.put({ ...other, owner: verdict.owner });
+    }
+  }
+  refresh(verdict.kind === "refused");
+}
+
+function releaseLease() {
+  if (storage.readLease()?.tab === tab) storage.writeLease(null);
+}
+
+function resume() {
+  isLeaving = false;
+  refresh();
+  send();
+}
+
+storage.watch({
+  onChange() {
+    refresh();
+    if (!failures) send(); // After a failure, two tabs would otherwise wake each other without a pause.
+  },
+  onDeletion: forgetLearner,
+});
+addEventListener("submit", async (event) => {
+  // A form that can create the learner waits for the outbox, so that the two don't race for the cookie.
+  const form = /** @type {HTMLFormElement} */ (event.target);
+  if (!form.matches("[data-after-saves]") || hasLearner(owner) || !listWaiting().length) return;
+  event.preventDefault();
+  await flush(TIMEOUT_MS);
+  request.abort();
+  form.submit();
+});
+addEventListener("online", resume);
+addEventListener("pageshow", ({ persisted }) => persisted && resume());
+addEventListener("pagehide", () => {
+  isLeaving = true;
+  releaseLease();
+});
+addEventListener("beforeunload", (event) => {
+  if (storage.hasUnstored() && failures) event.preventDefault();
+});
+resume();

@@ -4,21 +4,20 @@ import { setUpChecker } from "../build-it/checker.js";
 import { navigateInPlace } from "../build-it/navigation.js";
 import { byId, openView, showView } from "../build-it/panels.js";
 import { setUpReview } from "../build-it/review.js";
-import { saveSolved } from "../lib/saving.js";
+import { saveAnswers } from "../lib/answers.js";
+import { findWaiting, flush, save } from "../lib/saving.js";
 import { useStageBundle } from "../python/client.js";
 
-let saves = Promise.resolve();
+const findChips = (page) => [...page.querySelector("nav").querySelectorAll("[data-solved-url]")];
 
 /**
  * Mark this round or review as passed in the navigation, and save that. Passing a round also passes the earlier ones,
  * because it has all of their faults.
  */
 function savePass(page) {
-  const chips = page.querySelector("nav").querySelectorAll("[data-solved-url]");
-  for (const chip of [...chips].reverse()) {
+  for (const chip of findChips(page).reverse()) {
     chip.classList.add("passed");
-    // One at a time, because a new learner gets their cookie from the first response.
-    saves = saves.then(() => saveSolved(chip.dataset.solvedUrl));
+    save(chip.dataset.solvedUrl);
   }
 }
 
@@ -52,9 +51,13 @@ function setUpRound(page, signal) {
 }
 
 function setUpPage(page, signal) {
+  for (const chip of findChips(page)) {
+    if (findWaiting(chip.dataset.solvedUrl)) chip.classList.add("passed");
+  }
   if (page.dataset.review) setUpReview(page, signal, () => savePass(page));
   else setUpRound(page, signal);
 }
 
 useStageBundle(byId("build-it").dataset.stageBundle);
-navigateInPlace(setUpPage, () => saves);
+saveAnswers();
+navigateInPlace(setUpPage, flush);

@@ -1,6 +1,6 @@
 // The exercise page: checks the learner's code in the browser and reports solved exercises to the server.
 
-import { saveSolved } from "../lib/saving.js";
+import { save } from "../lib/saving.js";
 import { fetchOk } from "../python/download.js";
 import { Workbench } from "../python/workbench.js";
 
@@ -68,7 +68,7 @@ function showResult({ status, verdict, error, output }) {
   byId("test-count").textContent = verdict.test_count;
   byId("solved-badge").hidden = false;
   byId("explanation").open = true;
-  saveSolved(root.dataset.solvedUrl);
+  save(root.dataset.solvedUrl);
   return `All ${verdict.test_count} tests passed.`;
 }
 
@@ -85,4 +85,4 @@ if (root.dataset.checker) {
 }
 
 // An exercise without code is graded by the server, which marks the page as solved.
-if ("solved" in root.dataset) saveSolved(root.dataset.solvedUrl);
+if ("solved" in root.dataset) save(root.dataset.solvedUrl);

@@ -1,7 +1,7 @@
-// Saves the learner's place in a chapter, and marks the chapter as read when they reach its end.
-// The page works the same if saving fails.
+// Saves the learner's place in a chapter and their answers, and marks the chapter as read when they reach its end.
 
-import { postProgress } from "../lib/saving.js";
+import { saveAnswers } from "../lib/answers.js";
+import { save } from "../lib/saving.js";
 
 const MAX_QUERY_LENGTH = 4_000;
 
@@ -9,30 +9,22 @@ const form = document.querySelector("form[data-place]");
 let hasInteracted = false; // Opening a page that fits on one screen doesn't count as reading it.
 let isEndVisible = false;
 let isFinished = false;
+let isDeleted = false; // Progress was deleted in another tab, and this page's place would bring some of it back.
 let lastRequest = null;
-let pending = Promise.resolve();
 
-/** Save the current place. The promise always resolves; a failed save is retried by the next call. */
-export function saveProgress() {
-  return savePlace(location);
+function saveProgress() {
+  if (!isDeleted) savePlace(location);
 }
 
 function savePlace({ pathname, search }) {
-  if (!form?.isConnected) return pending; // An error page has replaced the chapter.
+  if (!form?.isConnected) return; // An error page has replaced the chapter.
   const query = search.length > MAX_QUERY_LENGTH ? "" : search;
   const place = pathname + query;
-  const url = isFinished ? form.action : form.dataset.place;
-  const body = new URLSearchParams({ place });
-  const request = `${url} ${body}`;
-  if (request === lastRequest) return pending;
+  const url = isFinished && !isDeleted ? form.action : form.dataset.place;
+  const request = `${url} ${place}`;
+  if (request === lastRequest) return;
   lastRequest = request;
-  // Requests go out one at a time, because a new learner gets their cookie from the first response.
-  pending = pending
-    .then(() => postProgress(url, body))
-    .catch(() => {
-      if (lastRequest === request) lastRequest = null;
-    });
-  return pending;
+  save(url, { place });
 }
 
 function update() {
@@ -46,6 +38,7 @@ function onInteraction({ target }) {
   update();
 }
 
+saveAnswers();
 if (form) {
   new IntersectionObserver((entries) => {
     isEndVisible = entries.at(-1).isIntersecting;
@@ -59,5 +52,8 @@ if (form) {
   });
   // The server works out which goals a place reaches.
   document.addEventListener("goal:reached", ({ detail }) => savePlace(detail.url));
+  document.addEventListener("progress:deleted", () => {
+    isDeleted = true;
+  });
   addEventListener("pagehide", saveProgress);
 }

@@ -17,7 +17,7 @@ function showResult({ verdict, error, output }, { source }) {
   if (!verdict.solved) return `${TEST_FAILED} ${verdict.message}`;
   textarea.value = source; // Submit the code that passed, even if the learner has edited it since.
   textarea.form.elements.outcome.value = "passed";
-  textarea.form.submit();
+  textarea.form.requestSubmit();
   return "All tests passed.";
 }
 
@@ -31,7 +31,6 @@ new MutationObserver(markFailure).observe(statusElement, { childList: true });
 
 new Workbench(root, {
   storageKey: `quiz/${root.dataset.question}/exercise.py`,
-  storageArea: "sessionStorage", // A draft is only useful during this attempt.
   createJob: (source) => ({
     source,
     check: "question_check",

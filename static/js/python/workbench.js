@@ -1,8 +1,9 @@
 // A code editor with Run, Stop and Reset buttons. The markup is in templates/exercises/_workbench.html.
 
 import { loadPython, runPython, stopPython } from "./client.js";
-import { Draft } from "./draft.js";
+import { Draft, deleteDrafts } from "./draft.js";
 import { UnsupportedBrowserError } from "./sandbox.js";
+import { listVersions } from "./version-picker.js";
 
 const INTERRUPTIONS = new Map([
   ["timeout", "Your code was stopped after 10 seconds. Check for an infinite loop."],
@@ -35,7 +36,6 @@ export class Workbench {
    * @param {HTMLElement} root An element that contains the workbench markup.
    * @param {object} options
    * @param {string} options.storageKey Where edits are saved.
-   * @param {string} [options.storageArea] "localStorage" (the default) or "sessionStorage".
    * @param {string} [options.resetMessage] What to say after restoring the original text.
    * @param {Function} options.createJob Takes the text to run and returns a job for `runPython`. May be async,
    *   and may throw an error with a message for the learner.
@@ -47,7 +47,7 @@ export class Workbench {
     this.#root = root;
     this.#options = options;
     const textarea = this.#part("area");
-    this.#draft = new Draft(textarea.defaultValue, options.storageKey, options.storageArea);
+    this.#draft = new Draft(textarea.defaultValue, options.storageKey);
     Object.assign(textarea, { readOnly: false, value: this.#draft.text });
     this.#updateControls();
     this.#addListeners();
@@ -129,9 +129,7 @@ export class Workbench {
     onClick("run", () => this.run());
     onClick("stop", stopPython);
     onClick("reset", () => this.offerReset());
-    onClick("restore", () =>
-      this.#offerReplacement("Replace your code with the previous draft?", this.#draft.previous, "Restored your code."),
-    );
+    onClick("restore", () => this.#offerVersions());
     onClick("accept", () => this.#replace(this.#offer.text, this.#offer.message));
     onClick("decline", () => this.#keep("Kept your code."));
     onClick("use-theirs", () => this.#replace(this.#draft.stored, "Loaded the code from the other tab."));
@@ -143,6 +141,7 @@ export class Workbench {
       this.#updateControls();
     };
     addEventListener("storage", onStorage, { signal });
+    document.addEventListener("progress:deleted", () => this.#forget(), { signal });
     // Back can bring a page out of the browser's cache with code that has since been deleted or changed.
     const onPageShow = ({ persisted }) => {
       if (persisted && this.#draft.stored !== this.text) location.reload();
@@ -174,21 +173,52 @@ export class Workbench {
 
   /** Replace the text, but ask first if the learner has edited it. */
   #offerReplacement(question, text, message) {
-    if (!this.#draft.isModified) return this.#replace(text, message);
-    this.#offer = { text, message };
+    if (this.#draft.isModified) this.#ask(question, { text, message });
+    else this.#replace(text, message);
+  }
+
+  /** Restore the only earlier version, or let the learner choose among several. */
+  #offerVersions() {
+    const versions = this.#draft.earlier;
+    const { text } = versions[0];
+    const message = "Restored your code.";
+    if (versions.length === 1)
+      return this.#offerReplacement("Replace your code with the previous draft?", text, message);
+    this.#ask("Replace your code with an earlier draft?", { text, message, hasChoice: true });
+    const choose = (text) => {
+      this.#offer.text = text;
+    };
+    listVersions(this.#part("versions"), versions, choose);
+  }
+
+  #ask(question, offer) {
+    this.#offer = offer;
     this.#part("offer-text").textContent = `${question} You can restore it afterward.`;
     this.#updateControls();
     this.#part("decline").focus();
   }
 
   #replace(text, message) {
+    // The other tab's code is about to be overwritten too, and that tab may be closed by now.
+    if (this.#hasConflict && text !== this.#draft.stored) this.#draft.setAside(this.#draft.stored);
     this.#draft.setAside(this.text);
+    this.#setText(text);
+    this.#announce(message);
+  }
+
+  /** Drop the code, because the learner has deleted it in another tab. The next edit would otherwise store it again. */
+  #forget() {
+    deleteDrafts();
+    this.#setText(this.#draft.original);
+    this.#part("status").textContent = "Your code was deleted in another tab.";
+  }
+
+  #setText(text) {
     this.#hasConflict = false;
     if (this.#editor) this.#editor.text = text;
     else this.#part("area").value = text;
     this.#save(text);
     this.#root.dispatchEvent(new CustomEvent("workbench:replace"));
-    this.#announce(message);
   }
 
   #keep(message) {
@@ -198,10 +228,11 @@ export class Workbench {
 
   #updateControls() {
     this.#part("reset").hidden = !this.#draft.isModified;
-    this.#part("restore").hidden = this.#draft.previous === null;
+    this.#part("restore").hidden = this.#draft.earlier.length === 0;
     this.#part("conflict").hidden = !this.#hasConflict;
     this.#part("unsaved").hidden = !this.#draft.isUnsaved;
     this.#part("offer").hidden = !this.#offer;
+    this.#part("versions").hidden = !this.#offer?.hasChoice;
   }
 
   /** Show a message and focus it, because the button that the user pressed is about to be hidden. */

@@ -21,7 +21,7 @@ def test_the_earliest_of_two_entries_counts_whatever_their_order(order):
         "predictions": [{"name": name, "answer": option.key, "at": at} for option, at in entries],
     }
 
-    progress, _ = parse_export(json.dumps(file).encode())
+    progress = parse_export(json.dumps(file).encode()).progress
 
     assert progress.chapters == {chapter: EARLY}
     assert progress.predictions == {name: SavedPrediction(first.key, first.correct, EARLY)}

@@ -78,14 +78,14 @@ def test_the_token_is_not_stored_in_plain_text(database):
     assert token.encode() not in bytes(stored)
 
 
-def test_the_earliest_completion_and_prediction_count(learner):
+def test_the_earliest_completion_and_the_first_prediction_count(learner):
     for at, answer in [(LATE, "a"), (EARLY, "b"), (LATE, "c")]:
         learner.mark_goal_reached("twice", at)
         counted = learner.save_prediction("retries/first", answer, answer == "b", at)
 
-    assert counted == "b"
+    assert counted == "a"
     assert learner.goals() == {"twice": EARLY}
-    assert learner.predictions("retries") == {"retries/first": SavedPrediction("b", True, EARLY)}
+    assert learner.predictions("retries") == {"retries/first": SavedPrediction("a", False, LATE)}
     assert learner.predictions("outbox") == {}
 
 
@@ -127,6 +127,43 @@ def test_merging_loses_nothing_and_is_idempotent(learner):
     assert merged.place == "/outbox"
     assert merged.chapters == {"retries": EARLY, "outbox": LATE}
     assert merged.attempts == (Attempt(1, LATE, QUESTIONS), Attempt(2, EARLY, ANSWERED))
+
+
+def test_merging_keeps_this_browsers_prediction_and_counts_the_difference(learner):
+    learner.save_prediction("retries/a", "mine", False, LATE)
+
+    assert learner.merge(PROGRESS) == 1
+    assert learner.predictions("retries") == {"retries/a": SavedPrediction("mine", False, LATE)}
+
+
+def test_merging_keeps_both_copies_of_an_attempt_that_was_answered_differently(learner):
+    learner.add_attempt(QUESTIONS, EARLY)
+    learner.save_answer(1, 1, "₦408", True, LATE)
+    (mine,) = learner.attempts()
+
+    for _ in range(2):
+        learner.merge(PROGRESS)
+        learner.merge(learner.progress())
+
+    assert learner.attempts() == (mine, Attempt(2, EARLY, ANSWERED))
+
+
+def test_an_answer_goes_to_its_own_copy_of_an_attempt(learner):
+    learner.add_attempt(ANSWERED, EARLY)
+    second = learner.add_attempt(ANSWERED, EARLY)
+
+    assert learner.save_attempt(second.with_answer(2, "x", True)) == 2
+    assert [attempt.score for attempt in learner.attempts()] == [0, 1]
+
+
+def test_a_late_place_does_not_replace_a_newer_one_unless_the_clock_was_set_back(learner):
+    now_ms = 1_800_000_000_000
+    learner.save_place("/new", now_ms)
+
+    learner.save_place("/late", now_ms - 1)
+    assert learner.progress().place == "/new"
+    learner.save_place("/after-the-clock-changed", now_ms - repository.MAX_LATENESS_MS)
+    assert learner.progress().place == "/after-the-clock-changed"
 
 
 def test_concurrent_requests_of_one_learner_run_in_turn(database):

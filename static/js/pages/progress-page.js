@@ -1,0 +1,103 @@
+// @ts-check
+// The progress page. The learner's code never reaches the server, so this adds it to an export and takes it out of an import.
+
+import { flush, listWaiting } from "../lib/saving.js";
+import { showStatus, UNREACHABLE } from "../lib/status.js";
+import { exportDrafts, importDrafts } from "../python/draft.js";
+import { parseCode } from "../python/versions.js";
+
+const FLUSH_MS = 5_000;
+const MAX_FILE_BYTES = 20_000_000; // More than the server and a browser's storage hold together.
+
+const exportLink = /** @type {HTMLAnchorElement | null} */ (document.getElementById("export"));
+const form = /** @type {HTMLFormElement | null} */ (document.getElementById("import"));
+const input = /** @type {HTMLInputElement} */ (document.getElementById("file"));
+
+/**
+ * Return a response from the server. Rejects with a message for the learner.
+ * @param {string} url
+ * @param {RequestInit} [options]
+ */
+async function request(url, options) {
+  const response = await fetch(url, { ...options, headers: { Accept: "application/json" } }).catch(() => Response.error());
+  if (response.ok) return response;
+  const data = await response.json().catch(() => ({}));
+  throw new Error(data.message ?? UNREACHABLE);
+}
+
+async function exportFile() {
+  if (!(await flush(FLUSH_MS))) showStatus("The file leaves out the progress that is still waiting to be saved.");
+  const progress = await (await request(exportLink.href)).json();
+  const text = JSON.stringify({ ...progress, code: exportDrafts() });
+  const href = URL.createObjectURL(new Blob([text], { type: "application/json" }));
+  Object.assign(document.createElement("a"), { href, download: "queue-lab-progress.json" }).click();
+}
+
+/**
+ * Return a file's JSON, or null if it has none. Unlike `file.text()`, a FileReader honors a UTF-16 byte order mark.
+ * @param {File} file
+ */
+async function readJson(file) {
+  const reader = new FileReader();
+  await new Promise((resolve) => {
+    reader.onloadend = resolve;
+    reader.readAsText(file);
+  });
+  try {
+    return JSON.parse(String(reader.result));
+  } catch {
+    return null;
+  }
+}
+
+async function importFile() {
+  const [file] = input.files;
+  if (file.size > MAX_FILE_BYTES) throw new Error(`file must be at most ${MAX_FILE_BYTES.toLocaleString("en")} bytes`);
+  const { code = [], ...progress } = (await readJson(file)) ?? {};
+  const files = parseCode(code);
+  // The file's answers would otherwise count instead of this browser's.
+  if (!(await flush(FLUSH_MS)))
+    throw new Error("some progress is still waiting to be saved. Try again when it has been");
+  const body = new FormData();
+  body.set("file", new Blob([JSON.stringify(progress)]), file.name);
+  const result = new URL((await request(form.action, { method: "POST", body })).url);
+  const { added, aside, isStored } = importDrafts(files);
+  if (!isStored)
+    throw new Error(
+      "this browser's storage is blocked or full, so only the progress was imported, without all of the code",
+    );
+  if (added) result.searchParams.set("added", String(added));
+  if (aside) result.searchParams.set("aside", String(aside));
+  location.assign(result);
+}
+
+/** @param {Error} error */
+function showImportProblem({ message }) {
+  const problem = document.getElementById("e-file");
+  problem.textContent = `Import failed: ${message.replace(/\.$/, "")}.`;
+  problem.hidden = false;
+  input.closest(".field").classList.add("wrong");
+  input.ariaInvalid = "true";
+  input.blur(); // Focusing the field anew makes a screen reader speak the problem.
+  input.focus();
+}
+
+/** Show the saves that were confirmed after the server had rendered this page. */
+async function showSavedProgress() {
+  if (listWaiting().length) return;
+  const html = await fetch(document.getElementById("saved").dataset.url).then((response) => response.text());
+  const saved = new DOMParser().parseFromString(html, "text/html").getElementById("saved");
+  if (saved) document.getElementById("saved")?.replaceWith(saved);
+}
+
+exportLink?.addEventListener("click", (event) => {
+  event.preventDefault();
+  exportFile().catch(({ message }) => showStatus(message));
+});
+form?.addEventListener("submit", (event) => {
+  event.preventDefault();
+  importFile().catch(showImportProblem);
+});
+if (document.getElementById("saved")) {
+  document.addEventListener("progress:settled", () => showSavedProgress().catch(() => {}));
+}

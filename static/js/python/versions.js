@@ -1,0 +1,59 @@
+// @ts-check
+// The rules for the earlier versions of a learner's file, and for the code in a progress file.
+
+/** @typedef {{text: string, at: string | null}} Version `at` is when it was set aside, if that is known. */
+/** @typedef {{text: string | null, earlier: Version[]}} History `text` is null for the starting code. */
+/** @typedef {History & {name: string}} CodeFile */
+
+/**
+ * Return the versions, newest first, with one more. A text is listed only once.
+ * @param {Version[]} earlier
+ * @param {Version} version
+ */
+export const addVersion = (earlier, version) => [version, ...earlier.filter(({ text }) => text !== version.text)];
+
+/**
+ * Combine this browser's code with imported code. This browser's text stays, and a different one becomes a version.
+ * @param {History} mine
+ * @param {History} imported
+ * @param {string} now
+ * @returns {History}
+ */
+export function mergeHistories(mine, imported, now) {
+  const text = mine.text ?? imported.text;
+  const earlier = [...mine.earlier];
+  const isKnown = (/** @type {Version} */ version) => earlier.some((other) => other.text === version.text);
+  const current = { text: imported.text, at: now };
+  if (current.text !== null && current.text !== text && !isKnown(current)) earlier.unshift(current);
+  for (const version of imported.earlier) {
+    if (!isKnown(version)) earlier.push(version);
+  }
+  return { text, earlier };
+}
+
+/**
+ * Return the `code` of a progress file. Throws an error that names the first invalid field.
+ * @param {any} code
+ * @returns {CodeFile[]}
+ */
+export function parseCode(code) {
+  /** @type {(isValid: boolean, field: string, allowed: string) => void} */
+  const check = (isValid, field, allowed) => {
+    if (!isValid) throw new Error(`${field} must be ${allowed}`);
+  };
+  check(Array.isArray(code), "code", "a list");
+  return code.map((/** @type {any} */ file, /** @type {number} */ index) => {
+    const field = `code[${index}]`;
+    const isName = typeof file?.name === "string" && /^[\w:./-]{1,200}\.py$/.test(file.name);
+    check(isName, `${field}.name`, "a name such as build-it/checkout.py");
+    check(file.text === null || typeof file.text === "string", `${field}.text`, "a string or null");
+    check(Array.isArray(file.earlier), `${field}.earlier`, "a list");
+    const earlier = file.earlier.map((/** @type {any} */ version, /** @type {number} */ number) => {
+      check(typeof version?.text === "string", `${field}.earlier[${number}].text`, "a string");
+      const isTime = version.at === null || (typeof version.at === "string" && !Number.isNaN(Date.parse(version.at)));
+      check(isTime, `${field}.earlier[${number}].at`, "a timestamp or null");
+      return { text: version.text, at: version.at };
+    });
+    return { name: file.name, text: file.text, earlier };
+  });
+}
