@@ -128,13 +128,13 @@ class Submission:
         return self._target(*args)
 
     def restart(self) -> list[str]:
-        """Replace the process with a new one, and return the old one's notes for the log.
+        """Replace the process with a new one, and return what was lost with the old one, for the log.
 
         Call this after every crash. Two instances share the process, so neither may keep an object from the old one.
         """
         ended = self.process
         self._start(ended.number + 1)
-        return ended.notes
+        return ended.describe_losses()
 
     def _start(self, number: int) -> None:
         self.process = LearnerProcess(self._code, number)

@@ -11,6 +11,7 @@ import sys
 import time
 from collections.abc import Callable
 from contextlib import AbstractContextManager, ExitStack
+from copy import copy
 from types import ModuleType
 from typing import Any
 
@@ -40,8 +41,7 @@ class LearnerProcess:
 
     def __init__(self, code: TimedCode, number: int = 0) -> None:
         self.number = number
-        self.notes: list[str] = []
-        """What its code relied on that a crash or a restart takes away, in words for the learner."""
+        self._notes: list[str] = []
         self._has_crashed = False
         self.module = ModuleType(MODULE_NAME)
         sys.modules[MODULE_NAME] = self.module  # dataclasses look up their module
@@ -54,6 +54,16 @@ class LearnerProcess:
         }
         vars(self.module)["__builtins__"] = vars(builtins) | hooks
         code.execute(vars(self.module))
+        self._first_values = {
+            name: copy(value)
+            for name, value in vars(self.module).items()
+            if isinstance(value, list | set | dict | int) and not name.startswith("__")
+        }
+
+    def describe_losses(self) -> list[str]:
+        """Return what its code relied on that a crash or a restart takes away, as clauses for the learner."""
+        changed = [name for name, first in self._first_values.items() if vars(self.module).get(name) != first]
+        return self._notes + [f"a new process doesn't keep the global variable {name!r}" for name in changed]
 
     def read_clock_s(self) -> float:
         self._add_note("the clock shows a later time in the next process")
@@ -89,8 +99,8 @@ class LearnerProcess:
         return self._has_crashed
 
     def _add_note(self, note: str) -> None:
-        if note not in self.notes:
-            self.notes.append(note)
+        if note not in self._notes:
+            self._notes.append(note)
 
 
 class _GuardedExit:

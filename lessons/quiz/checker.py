@@ -14,7 +14,7 @@ from lessons.authoring.learner_process import Crash, LearnerProcess, compile_ans
 
 MAX_LOOP_S = 3
 INJECTED_ERRORS = (ConnectionError, ValueError, SystemExit, Crash)
-NEW_PROCESSES = "This happens when each call runs in a new process, which starts with fresh global variables."
+NEW_PROCESSES = "This happens when each call runs in a new process, as it may after a crash or a deploy."
 
 # `QuizQuestion.checker` appends the name of the starter's function, and the question's tests.
 FUNCTION = ""
@@ -34,7 +34,7 @@ class Mismatch(BaseException):
 
 
 class Answer:
-    """The learner's function, as the tests call it. `notes` has the notes of the processes that have ended."""
+    """The learner's function, as the tests call it. `notes` says what was lost with each process that ended."""
 
     def __init__(self, code: TimedCode, restarts_always: bool) -> None:
         self.notes: dict[str, None] = {}
@@ -54,7 +54,7 @@ class Answer:
             raise
         finally:
             if must_restart:
-                self.notes |= dict.fromkeys(self._process.notes)
+                self.notes |= dict.fromkeys(self._process.describe_losses())
                 self._process = self._start(self._process.number + 1)
 
     def _start(self, number: int) -> LearnerProcess:

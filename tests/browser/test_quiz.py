@@ -84,6 +84,20 @@ def test_only_a_failure_of_the_current_code_has_the_color_of_failure(open_page, 
     expect(status).to_have_css("color", gray)
 
 
+def test_an_answer_that_needs_its_process_to_survive_fails_and_is_told_why(open_page):
+    page = open_question(open_page, "write-fan-out")
+    solution = quiz.questions()["write-fan-out"].solution
+
+    write_code(page, solution.replace('f"{event_id}:{subscriber}"', "hash(event_id + subscriber)"))
+    run_code(page)
+    expect(page.locator("[data-status]")).to_contain_text("hash() gives the same string a different number")
+
+    write_code(page, solution.replace("{subscriber}", "{subscriber.name}"))
+    run_code(page, "error")
+    expect(page.locator("#output")).to_contain_text("AttributeError")
+    assert page.locator("#output").inner_text().count("File ") == 1  # The checker's own frames are left out.
+
+
 def test_continue_leads_to_the_quiz_after_a_related_run_and_another_answer(open_page):
     page = open_page("/quiz")
 
