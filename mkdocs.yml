@@ -20,7 +20,6 @@ nav:
       - Learner's guide: learning.md
       - Teaching a class: teaching.md
       - Build it: build-it.md
-      - Take-home PostgreSQL code: take-home-postgres.md
       - Playground: playground.md # extras
       - Real queues: real-queues.md # extras
       - Deployment: deployment.md

@@ -1,6 +1,5 @@
 """The lesson's shop on PostgreSQL. It needs only psycopg 3.
 
 Start with shop.py, which puts the parts together, and example.py, which runs it.
-real_providers.py is an optional example, with dependencies of its own.
 The imports are relative, so you can copy this folder into your project under any name.
 """

@@ -11,9 +11,10 @@ from threading import Event, Thread
 
 import psycopg
 
-from .database import DB, connect, transaction
+from . import admin, subscribers
+from .database import DB, connect
 from .orders import InvalidOrder, Order
-from .shop import SCHEMA, Fulfillment, pay
+from .shop import Fulfillment, pay
 
 IDLE_SLEEP_S = 1
 RESTART_DELAY_S = 5
@@ -58,51 +59,14 @@ def click_pay(db: DB, order_id: int, email: str) -> None:
     print(f"Confirmed order {order_id}")
 
 
-def create_tables(db: DB) -> None:
-    with transaction(db):
-        db.execute(SCHEMA)
-    print("Created the tables")
-
-
-def list_dead_letters(db: DB) -> None:
-    queues = make_fulfillment(db).queues.values()
-    jobs = [job for queue in queues for job in queue.dead]
-    for job in jobs:
-        print(f"{job.id} failed on attempt {job.attempts}: {job.last_error}")
-    if not jobs:
-        print("There are no dead letters")
-
-
-def replay(db: DB, job_id: str) -> None:
-    for queue in make_fulfillment(db).queues.values():
-        if queue.replay(job_id):
-            print(f"{job_id} is back in the {queue.name} queue")
-            return
-    sys.exit(f"{job_id} isn't a dead letter. The dead-letters command lists them.")
-
-
-def replay_all(db: DB, subscriber: str) -> None:
-    queues = make_fulfillment(db).queues
-    require_subscriber(subscriber, list(queues))
-    count = queues[subscriber].replay_all()
-    print(f"Dead letters put back in the {subscriber} queue: {count}")
-
-
-def require_subscriber(subscriber: str, names: list[str]) -> None:
-    if subscriber not in names:
-        sys.exit(f"Unknown subscriber {subscriber!r}. Choose from: {', '.join(names)}.")
-
-
 def work(url: str, subscriber: str | None) -> None:
     """Run one subscriber's worker, or the relay and every worker, until stopped.
 
     Each has its own thread and connection, so a provider that hangs delays only its
     own subscriber.
     """
-    names = list_subscribers(url)
-    if subscriber is not None:
-        require_subscriber(subscriber, names)
-
+    names = check_workers(url, subscriber)
+    relayed_to = list_subscribers(url)
     stop = stop_on_signal()
     if subscriber is not None:
         run_worker(url, subscriber, stop)
@@ -110,20 +74,31 @@ def work(url: str, subscriber: str | None) -> None:
     threads = [Thread(target=run_worker, args=(url, name, stop)) for name in names]
     for thread in threads:
         thread.start()
-    run_relay(url, names, stop)
+    run_relay(url, relayed_to, stop)
     for thread in threads:
         thread.join()
+
+
+def check_workers(url: str, subscriber: str | None) -> list[str]:
+    """Return the names of the workers to run. Raises SubscriberError if one can't."""
+    with connect(url) as db:
+        workers = make_fulfillment(db).workers
+        if subscriber is not None and subscriber not in workers:
+            raise subscribers.unknown_name(subscriber, workers)
+        names = list(workers) if subscriber is None else [subscriber]
+        for name in names:
+            workers[name].check()
+        return names
 
 
 def list_subscribers(url: str) -> list[str]:
     """Return the subscribers' names. Raises psycopg.Error if the shop isn't set up."""
     with connect(url) as db:
-        db.execute("SELECT FROM outbox, jobs LIMIT 0")
-        return list(make_fulfillment(db).workers)
+        return list(subscribers.load(db))
 
 
-def run_relay(url: str, subscribers: list[str], stop: Event) -> None:
-    logger.info("Relaying events to %s", ", ".join(subscribers))
+def run_relay(url: str, names: list[str], stop: Event) -> None:
+    logger.info("Relaying events to %s", ", ".join(names))
     keep_running(url, "the relay", Fulfillment.relay, stop)
 
 
@@ -166,7 +141,7 @@ def stop_on_signal() -> Event:
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m shop.example")
     commands = parser.add_subparsers(dest="command", required=True)
-    commands.add_parser("setup", help="create the tables")
+    commands.add_parser("setup", help="create the tables and save the subscribers")
 
     command = commands.add_parser("pay", help="click Pay")
     command.add_argument("order_id", type=int)
@@ -183,6 +158,13 @@ def parse_arguments() -> argparse.Namespace:
 
     command = commands.add_parser("replay-all", help="replay a queue's dead letters")
     command.add_argument("subscriber")
+
+    command = commands.add_parser("rename", help="rename a subscriber, with its jobs")
+    command.add_argument("old_name")
+    command.add_argument("new_name")
+
+    command = commands.add_parser("remove", help="stop a subscriber's new jobs")
+    command.add_argument("subscriber")
     return parser.parse_args()
 
 
@@ -190,15 +172,19 @@ def run_command(url: str, args: argparse.Namespace) -> None:
     with connect(url) as db:
         match args.command:
             case "setup":
-                create_tables(db)
+                admin.setup(db, make_fulfillment(db))
             case "pay":
                 click_pay(db, args.order_id, args.email)
             case "dead-letters":
-                list_dead_letters(db)
+                admin.list_dead_letters(db)
             case "replay":
-                replay(db, args.job_id)
+                admin.replay(db, args.job_id)
             case "replay-all":
-                replay_all(db, args.subscriber)
+                admin.replay_all(db, args.subscriber)
+            case "rename":
+                admin.rename(db, make_fulfillment(db), args.old_name, args.new_name)
+            case "remove":
+                admin.remove(db, args.subscriber)
 
 
 def main() -> None:
@@ -216,10 +202,12 @@ def main() -> None:
             run_command(url, args)
     except InvalidOrder as error:
         sys.exit(f"Invalid order: {error}")
-    except psycopg.errors.UndefinedTable as error:
+    except subscribers.SubscriberError as error:
+        sys.exit(str(error))
+    except (psycopg.errors.UndefinedTable, psycopg.errors.UndefinedColumn) as error:
         sys.exit(f"Run the setup command first: {error.diag.message_primary}")
     except psycopg.errors.DuplicateTable as error:
-        sys.exit(f"Run setup only once, on an empty database: {error}")
+        sys.exit(f"Another table has a name that the shop needs: {error}")
     except psycopg.Error as error:
         sys.exit(f"Error from the database at DATABASE_URL: {error}")
 

@@ -1,6 +1,6 @@
 """An idempotent consumer on PostgreSQL, safe against concurrent duplicates."""
 
-from .database import DB, transaction
+from .database import DB, in_transaction, transaction
 from .job_queue import JobRow
 from .orders import Order
 
@@ -30,8 +30,10 @@ def mark_processed(db: DB, message_id: str) -> bool:
 
     Call this first in the transaction that has the effect. A concurrent duplicate waits
     here until that transaction ends. It then skips the message after a commit, or takes
-    over after a rollback.
+    over after a rollback. Raises ValueError outside a transaction.
     """
+    if db.autocommit and not in_transaction(db):  # a failed effect would be skipped
+        raise ValueError("call mark_processed inside `with transaction(db):`")
     inserted = db.execute(
         """
         INSERT INTO processed_messages (message_id) VALUES (%s)

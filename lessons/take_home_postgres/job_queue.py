@@ -118,32 +118,35 @@ class JobQueue:
     def enqueue(
         self, type: str, payload: Mapping[str, Any], id: str | None = None
     ) -> str | None:
-        """Add a job and return its ID, or None if that ID is already in this queue."""
+        """Add a job and return its ID, or None if that ID is already in this queue.
+
+        Raises ValueError or TypeError unless JSON can hold the payload unchanged.
+        """
         job = self._fetch(
             f"""
             INSERT INTO jobs (queue, id, type, payload, run_at)
-            VALUES (%s, %s, %s, %s, %s)
+            VALUES (%s, %s, %s, %s, coalesce(%s, clock_timestamp()))
             ON CONFLICT (queue, id) DO NOTHING RETURNING {COLUMNS}
             """,
             self.name,
             id or str(uuid4()),
             type,
-            Jsonb(dict(payload)),
-            self._now(),
+            _to_jsonb(payload),
+            self.clock() if self.clock else None,
         )
         return job.id if job else None
 
     def claim(self) -> JobRow | None:
         """Lease the job that has been ready longest. Return None if none is ready."""
         with self._transaction():
-            while job := self._lock_next_job():
+            while job := self._lock_next_job(now := self._now()):
                 if error := _find_decoding_error(job):
                     self._give_up(job, f"the payload can't be decoded: {error}")
                 elif job.attempts >= self._policy(job).max_attempts:
                     # The last attempt never reported back: it may be killing workers.
                     self._give_up(job, "lease expired on the last attempt")
                 else:
-                    return self._lease(job)
+                    return self._lease(job, now)
         return None
 
     def ack(self, token: UUID | None) -> Literal["done", "lost"]:
@@ -163,7 +166,8 @@ class JobQueue:
                 UPDATE jobs SET run_at = greatest(run_at, %s)
                 WHERE token = %s RETURNING {COLUMNS}
             """
-            return self._fetch(query, self._after(self.lease_ms), token) is not None
+            hidden_until = _after(self._now(), self.lease_ms)
+            return self._fetch(query, hidden_until, token) is not None
 
     def fail(
         self, token: UUID | None, error: str, permanent: bool = False
@@ -175,7 +179,8 @@ class JobQueue:
             job = self._fetch(query, token)
             if job is None:
                 return "lost"
-            retry_at = None if permanent else self._retry_at(job, job.attempts)
+            now = self._now()
+            retry_at = None if permanent else self._retry_at(job, job.attempts, now)
             if retry_at is None:
                 self._dead_letter(job, error)
                 return "dead"
@@ -222,20 +227,20 @@ class JobQueue:
     def _policy(self, job: JobRow) -> RetryPolicy:
         return self.policies.get(job.type, RetryPolicy(self.max_attempts, self.backoff))
 
-    def _retry_at(self, job: JobRow, attempt: int) -> datetime | None:
+    def _retry_at(self, job: JobRow, attempt: int, now: datetime) -> datetime | None:
         """Return when to retry if `attempt` fails now, or None if no retry follows."""
         policy = self._policy(job)
         if attempt >= policy.max_attempts:
             return None
         try:
-            return self._after(policy.backoff(attempt))
+            return _after(now, policy.backoff(attempt))
         except (LookupError, OverflowError, TypeError):
             # The delay is missing, too large or not a number. Raising would roll back
             # the claim, and leave this job at the front of the queue for every worker.
             logger.exception("%s has no delay after attempt %d", job.type, attempt)
             return None
 
-    def _lock_next_job(self) -> JobRow | None:
+    def _lock_next_job(self, now: datetime) -> JobRow | None:
         # SKIP LOCKED passes over a row that another worker is claiming right now.
         return self._fetch(
             f"""
@@ -244,15 +249,15 @@ class JobQueue:
             FOR UPDATE SKIP LOCKED
             """,
             self.name,
-            self._now(),
+            now,
         )
 
-    def _lease(self, job: JobRow) -> JobRow | None:
+    def _lease(self, job: JobRow, now: datetime) -> JobRow | None:
         # The attempt is counted before the work starts, so a crash counts too. The job
         # also stays hidden for at least its retry delay. Otherwise, a provider that
         # hangs instead of failing would use up hours' worth of attempts in minutes.
-        hidden_until = self._after(self.lease_ms)
-        if retry_at := self._retry_at(job, job.attempts + 1):
+        hidden_until = _after(now, self.lease_ms)
+        if retry_at := self._retry_at(job, job.attempts + 1, now):
             hidden_until = max(hidden_until, retry_at)
         return self._fetch(
             f"""
@@ -303,9 +308,16 @@ class JobQueue:
         # Workers' clocks can disagree, so they all use the database's.
         return self._fetch_value("SELECT clock_timestamp()")
 
-    def _after(self, ms: int) -> datetime:
-        # Add in UTC. In local time, the sum is an hour off when the clocks change.
-        return self._now().astimezone(UTC) + timedelta(milliseconds=ms)
+
+def list_queues(db: Connection[Any]) -> list[str]:
+    """Return the name of every queue that has a job, dead or alive."""
+    query = "SELECT DISTINCT queue FROM jobs ORDER BY queue"
+    return [name for (name,) in db.cursor(row_factory=tuple_row).execute(query)]
+
+
+def _after(now: datetime, ms: int) -> datetime:
+    # Add in UTC. In local time, the sum is an hour off when the clocks change.
+    return now.astimezone(UTC) + timedelta(milliseconds=ms)
 
 
 def _find_decoding_error(job: JobRow) -> Exception | None:
@@ -314,6 +326,14 @@ def _find_decoding_error(job: JobRow) -> Exception | None:
     except (ValueError, RecursionError) as error:
         return error
     return None
+
+
+def _to_jsonb(payload: Mapping[str, Any]) -> Jsonb:
+    """Refuse a payload that would arrive changed, as {5: (1, 2)} would."""
+    fields = dict(payload)
+    if json.loads(json.dumps(fields, allow_nan=False)) != fields:
+        raise ValueError("JSON would change the payload: use lists and string keys")
+    return Jsonb(fields)
 
 
 def _storable(text: str, encoding: str) -> str:

@@ -10,7 +10,8 @@ from psycopg.pq import TransactionStatus
 from psycopg.rows import class_row, tuple_row
 from psycopg.types.json import Jsonb
 
-SCHEMA = """
+SENT_INDEX = "CREATE INDEX outbox_sent ON outbox (sent_at) WHERE sent_at IS NOT NULL;"
+SCHEMA = f"""
 CREATE TABLE outbox (
     id         bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
     event_id   text NOT NULL UNIQUE,
@@ -20,9 +21,10 @@ CREATE TABLE outbox (
     failures   integer NOT NULL DEFAULT 0,
     last_error text,
     parked     boolean NOT NULL DEFAULT false,  -- out of attempts: alert on these
-    sent_at    timestamptz                      -- delete sent rows after a few days
+    sent_at    timestamptz                      -- `delete_sent` removes old rows
 );
 CREATE INDEX outbox_unsent ON outbox (id) WHERE sent_at IS NULL AND NOT parked;
+{SENT_INDEX}
 """
 
 Publish = Callable[[str, dict[str, Any], str], object]
@@ -52,11 +54,13 @@ def add_to_outbox(
     ID. If several outboxes feed one queue or consumer, their IDs must differ too, or
     their events will be dropped as duplicates.
 
-    Raises psycopg.IntegrityError if this outbox already has an event with that ID.
+    Raises psycopg.IntegrityError for a repeated ID, but only until `delete_sent` has
+    deleted the first event. Let your own data decide whether an event is new. Raises
+    ValueError or TypeError unless JSON can hold the payload unchanged.
     """
     [(id,)] = db.cursor(row_factory=tuple_row).execute(
         "INSERT INTO outbox (event_id, type, payload) VALUES (%s, %s, %s) RETURNING id",
-        (event_id, type, Jsonb(dict(payload))),
+        (event_id, type, _to_jsonb(payload)),
     )
     return int(id)
 
@@ -75,7 +79,7 @@ def relay_batch(
 
     A connection error from `publish` ends the batch and is raised again. It counts
     against the event, which may have caused it, unless it is QueueUnreachable.
-    Raises ValueError without autocommit.
+    Raises ValueError without autocommit, or for a limit below 1.
 
     A failure is only counted if the relay and its connection survive it. An event that
     kills the relay, or whose publish outlasts `idle_in_transaction_session_timeout`, is
@@ -85,6 +89,8 @@ def relay_batch(
     have fixed the cause, `requeue` gives a parked event back to the relay.
     """
     _require_autocommit(db)
+    if batch_size < 1 or max_attempts < 1:
+        raise ValueError("batch_size and max_attempts must be at least 1")
     sent = 0
     for _ in range(batch_size):
         with db.transaction():
@@ -100,6 +106,22 @@ def relay_batch(
         if isinstance(error, ConnectionError | OperationalError):
             raise error  # the next event would probably fail in the same way
     return sent
+
+
+def delete_sent(db: Connection[Any], keep_days: int = 7) -> int:
+    """Delete up to 1,000 rows that were sent over `keep_days` ago. Return how many."""
+    _require_autocommit(db)
+    deleted = db.execute(
+        """
+        DELETE FROM outbox WHERE id = ANY(ARRAY(
+            SELECT id FROM outbox WHERE sent_at < now() - %s * interval '1 day'
+            ORDER BY sent_at LIMIT 1000
+            FOR UPDATE SKIP LOCKED
+        ))
+        """,
+        (keep_days,),
+    )
+    return deleted.rowcount
 
 
 def requeue(db: Connection[Any], id: int) -> bool:
@@ -174,6 +196,14 @@ def error_text(error: Exception) -> str:
         return f"{type(error).__name__}: {error}"
     except Exception:
         return type(error).__name__
+
+
+def _to_jsonb(payload: Mapping[str, Any]) -> Jsonb:
+    """Refuse a payload that would arrive changed, as {5: (1, 2)} would."""
+    fields = dict(payload)
+    if json.loads(json.dumps(fields, allow_nan=False)) != fields:
+        raise ValueError("JSON would change the payload: use lists and string keys")
+    return Jsonb(fields)
 
 
 def _storable(text: str, encoding: str) -> str:

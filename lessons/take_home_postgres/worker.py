@@ -5,12 +5,15 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Mapp
 
 from psycopg import errors
 
-from .database import require_idle
+from .database import in_transaction, require_idle
+from .heartbeat import Heartbeat
 from .job_queue import JobQueue, JobRow
 from .outbox import error_text
 
 Handler = Callable[[JobRow], None]
 """Does a job's work. It returns nothing on success and raises on failure."""
+
+MAX_RENEWAL_MS = 15 * 60_000
 
 BROKEN_DATABASE = (
     errors.InsufficientPrivilege,
@@ -45,11 +48,23 @@ class AsyncHandler(TypeError):
 
 
 class Worker:
-    """Processes the jobs of one queue. `handlers` maps job types to functions."""
+    """Processes the jobs of one queue. `handlers` maps job types to functions.
 
-    def __init__(self, queue: JobQueue, handlers: Mapping[str, Handler]) -> None:
+    While a handler runs, the worker renews its job's lease. It stops after
+    `max_renewal_ms`, so that a job that hangs goes to another worker.
+    """
+
+    def __init__(
+        self,
+        queue: JobQueue,
+        handlers: Mapping[str, Handler],
+        max_renewal_ms: int = MAX_RENEWAL_MS,
+    ) -> None:
+        if max_renewal_ms < 1:
+            raise ValueError("max_renewal_ms must be at least 1")
         self.queue = queue
         self.handlers = handlers
+        self.heartbeat = Heartbeat(queue, max_renewal_ms)
 
     def run_once(self) -> bool:
         """Run one job. Return False if none is ready.
@@ -63,7 +78,8 @@ class Worker:
         if job is None:
             return False
         try:
-            self._handle(job)
+            with self.heartbeat.renewing(job):
+                self._handle(job)
         except Exception as error:
             self._fail(job, error)
             if _would_fail_every_job(error):
@@ -81,8 +97,12 @@ class Worker:
             raise AsyncHandler(
                 "a handler and its calls must not be async or generators"
             )
+        if in_transaction(self.queue.db):  # neither its work nor the ack would commit
+            raise RuntimeError("the handler left a transaction open")
 
     def _fail(self, job: JobRow, error: Exception) -> None:
+        if in_transaction(self.queue.db):
+            self.queue.db.rollback()
         permanent = isinstance(error, PermanentJobError)
         text = error_text(error)
         outcome = self.queue.fail(job.token, text, permanent)

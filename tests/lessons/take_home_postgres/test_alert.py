@@ -7,7 +7,7 @@ from unittest.mock import Mock
 import pytest
 
 from lessons.catalog.excerpts import read_source
-from lessons.take_home_postgres import database, outbox, shop
+from lessons.take_home_postgres import database, outbox, shop, subscribers
 
 README = read_source("take_home_postgres/README.md")
 ALERT = re.search(r"\*\*Alerts.+?```sql\n(.+?)```", README, re.DOTALL)[1]
@@ -30,7 +30,9 @@ def warehouse():
 
 @pytest.fixture
 def fulfillment(db, warehouse):
-    return shop.Fulfillment(db, Mock(), warehouse)
+    fulfillment = shop.Fulfillment(db, Mock(), warehouse)
+    fulfillment.save_subscribers()
+    return fulfillment
 
 
 def work(fulfillment):
@@ -83,13 +85,21 @@ def test_stopped_workers_raise_an_alert_until_they_catch_up(db, fulfillment):
     assert alerts(db) == []
 
 
-def test_jobs_of_a_renamed_subscriber_raise_an_alert(db, fulfillment):
+def test_jobs_of_a_removed_subscriber_raise_an_alert(db, fulfillment):
     fulfillment.relay()
-    fulfillment.queues["warehouse"].name = "shipping"
+    subscribers.remove(db, "warehouse")
+    del fulfillment.workers["warehouse"]
     let_time_pass(db, minutes=6)
     work(fulfillment)
 
     assert alerts(db) == [("warehouse", "late", 1)]
+
+
+def test_event_with_no_subscriber_raises_an_alert_at_once(db, fulfillment):
+    outbox.add_to_outbox(db, "order-refunded", ORDER, "order-1001-refunded")
+    work(fulfillment)
+
+    assert alerts(db) == [("outbox", "stuck", 1)]
 
 
 def test_long_outage_raises_an_alert_although_every_retry_is_on_time(db, fulfillment, warehouse):

@@ -71,7 +71,9 @@ def shop(request):
     else:
         with database.connect(request.getfixturevalue("postgres").create_database()) as db:
             db.execute(postgres_shop.SCHEMA)
-            yield Shop(postgres_shop, db)
+            shop = Shop(postgres_shop, db)
+            shop.fulfillment.save_subscribers()
+            yield shop
 
 
 @pytest.mark.parametrize(

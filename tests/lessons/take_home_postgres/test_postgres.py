@@ -342,6 +342,40 @@ def test_settings_must_be_positive(db, setting):
     job_queue.JobQueue(db, **{setting: 1})
 
 
+@pytest.mark.parametrize("setting", ["batch_size", "max_attempts"])
+def test_relays_limits_must_be_positive(db, setting):
+    with pytest.raises(ValueError, match=setting):
+        outbox.relay_batch(db, print, **{setting: 0})
+
+
+@pytest.mark.parametrize("payload", [{5: "a"}, {"items": (1, 2)}, {"items": [{None: 1}]}, {"kg": float("nan")}])
+def test_payload_that_json_would_change_is_refused(db, queue, payload):
+    with pytest.raises(ValueError, match="JSON"):
+        queue.enqueue("send-receipt", payload)
+    with pytest.raises(ValueError, match="JSON"):
+        outbox.add_to_outbox(db, "order-paid", payload, "order-1-paid")
+
+
+def test_cleanup_deletes_a_batch_at_a_time_without_scanning_the_table(db):
+    db.execute("""
+        INSERT INTO outbox (event_id, type, payload, sent_at)
+        SELECT n, 'a', '{}', now() - (n <= 1500)::int * interval '8 days' FROM generate_series(1, 30000) n
+    """)
+    db.execute("ANALYZE outbox")
+    rows_scanned = "SELECT seq_tup_read FROM pg_stat_xact_user_tables WHERE relid = 'outbox'::regclass"
+    assert [outbox.delete_sent(db) for _ in range(2)] == [1_000, 500]
+
+    with db.transaction():
+        before = column(db, rows_scanned)
+        assert outbox.delete_sent(db) == 0
+        assert column(db, rows_scanned) == before
+
+
+def test_message_cannot_be_marked_outside_a_transaction(db):
+    with pytest.raises(ValueError, match="transaction"):
+        consumer.mark_processed(db, "order-1-paid:loyalty")
+
+
 def test_policy_must_allow_at_least_one_attempt():
     with pytest.raises(ValueError, match="max_attempts"):
         job_queue.RetryPolicy(max_attempts=0)

@@ -56,6 +56,7 @@ def db(request, connect):
     db = connect()
     db.row_factory = getattr(psycopg.rows, request.param)
     db.execute(shop.SCHEMA)
+    shop.Fulfillment(db, Provider(), Provider()).save_subscribers()
     return db
 
 
@@ -223,11 +224,27 @@ def test_relay_raises_and_blames_no_event_when_the_queue_is_broken(db, breakage)
 
 
 def test_relay_passes_an_event_that_the_queue_refuses(db):
-    db.execute("ALTER TABLE jobs ADD CHECK (type <> 'refused')")
-    for type in ("refused", "order-paid"):
-        outbox.add_to_outbox(db, type, ORDER, shop.event_id(type, ORDER))
+    db.execute("ALTER TABLE jobs ADD CHECK (id <> 'refused:loyalty')")
+    for id in ("refused", "accepted"):
+        outbox.add_to_outbox(db, "order-paid", ORDER, id)
 
     assert relay(db) == 1
+    assert column(db, "SELECT DISTINCT split_part(id, ':', 1) FROM jobs") == ["accepted"]
+
+
+def test_relay_deletes_events_a_week_after_sending_them_and_a_repeated_payment_adds_none(db):
+    for order_id in (1, 2):
+        shop.pay(db, Provider(), ORDER | {"order_id": order_id})
+    relay(db)
+    outbox.add_to_outbox(db, "unsent", {}, "unsent")
+    db.execute("UPDATE outbox SET try_at = now() - interval '1 year', parked = true WHERE sent_at IS NULL")
+    db.execute("UPDATE outbox SET sent_at = sent_at - interval '6 days 23 hours' - (2 - id) * interval '2 hours'")
+
+    relay(db)
+    shop.pay(db, Provider(), ORDER | {"order_id": 1})
+    assert not shop.record_payment(db, ORDER | {"order_id": 1})
+
+    assert column(db, "SELECT event_id FROM outbox ORDER BY id") == ["order-2-paid", "unsent"]
 
 
 # The worker
@@ -302,8 +319,7 @@ def test_worker_records_an_error_that_cannot_be_printed(db, queue, unprintable_e
 
 def test_job_of_another_type_waits_for_a_worker_that_knows_it(db, queue, caplog):
     mailer = Provider()
-    outbox.add_to_outbox(db, "order-cancelled", ORDER, "order-1001-cancelled")
-    relay(db)
+    queue.enqueue("order-cancelled", ORDER)
 
     run_worker(db, "email", mailer)
 
@@ -351,6 +367,7 @@ def test_worker_with_a_broken_database_raises_and_leaves_the_job_for_a_retry(db,
 def test_worker_carries_on_after_an_order_that_lacks_a_field_of_its_query(db):
     fulfillment = shop.Fulfillment(db, Provider(), Provider())
     fulfillment.subscribe("coupons", lambda job: db.execute("SELECT %(coupon)s", job.payload))
+    fulfillment.save_subscribers()
     fulfillment.queues["coupons"].enqueue("order-paid", ORDER)
 
     assert fulfillment.workers["coupons"].run_once()
@@ -378,6 +395,7 @@ def test_worker_retries_a_job_after_contention_in_the_database(db, condition):
 
     fulfillment = shop.Fulfillment(db, Provider(), Provider())
     fulfillment.subscribe("stock", fail_once)
+    fulfillment.save_subscribers()
     fulfillment.queues["stock"].enqueue("order-paid", ORDER)
 
     assert fulfillment.workers["stock"].run_once()
@@ -386,6 +404,21 @@ def test_worker_retries_a_job_after_contention_in_the_database(db, condition):
     db.execute("UPDATE jobs SET run_at = now()")
     assert fulfillment.workers["stock"].run_once()
     assert column(db, "SELECT id FROM jobs") == []
+
+
+@pytest.mark.parametrize("last_statement", ["SELECT 1", "SELECT 1 / 0"])
+def test_handler_that_leaves_a_transaction_open_has_failed(db, queue, last_statement):
+    def forget_to_commit(job):
+        db.execute("BEGIN")
+        db.execute("INSERT INTO loyalty VALUES (7, 204)")
+        db.execute(last_statement)
+
+    queue.enqueue("order-paid", ORDER)
+
+    assert shop.Worker(queue, {"order-paid": forget_to_commit}).run_once()
+
+    assert column(db, "SELECT points FROM loyalty") == []
+    assert column(db, "SELECT last_error IS NOT NULL FROM jobs") == [True]
 
 
 @NEVER_AWAITED

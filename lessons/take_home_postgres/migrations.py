@@ -1,0 +1,34 @@
+"""Create the shop's tables, or bring those of an earlier download up to date."""
+
+from psycopg.rows import tuple_row
+
+from . import outbox, subscribers
+from .database import DB, transaction
+from .shop import SCHEMA
+
+UPGRADE = (
+    "ALTER TABLE orders ADD payment_id text;" + outbox.SENT_INDEX + subscribers.SCHEMA
+)
+LOCK_ID = 0x73686F70  # any number that your other advisory locks don't use
+
+
+def create_tables(db: DB) -> str:
+    """Create whatever is missing, and return a line that says what happened.
+
+    If nothing is missing, this locks no table, so it can run beside a busy shop.
+    """
+    with transaction(db):
+        db.execute("SELECT pg_advisory_xact_lock(%s)", (LOCK_ID,))  # one at a time
+        if not _exists(db, "outbox"):
+            db.execute(SCHEMA)
+            return "Created the tables"
+        if not _exists(db, "outbox_sent"):
+            db.execute(UPGRADE)
+            return "Upgraded the tables"
+        return "The tables are up to date"
+
+
+def _exists(db: DB, table_or_index: str) -> bool:
+    query = "SELECT to_regclass(%s) IS NOT NULL"
+    [(exists,)] = db.cursor(row_factory=tuple_row).execute(query, (table_or_index,))
+    return bool(exists)

@@ -1,0 +1,145 @@
+"""The list of subscribers, and the fan-out that gives each of them a job.
+
+The list is in the database, so every relay serves every subscriber, even one that was
+added after the relay started.
+"""
+
+from collections.abc import Collection, Mapping
+from typing import Any
+
+import psycopg
+from psycopg.rows import tuple_row
+
+from .database import DB, transaction
+from .job_queue import JobQueue
+from .outbox import QueueUnreachable
+
+SCHEMA = """
+CREATE TABLE subscribers (
+    name        text PRIMARY KEY,  -- also the name of its queue
+    event_types text[] NOT NULL,
+    position    bigint GENERATED ALWAYS AS IDENTITY
+);
+"""
+COMMAND = f"python -m {__package__}.example"  # for the advice in error messages
+
+
+class NoSubscriber(LookupError):
+    """No subscriber takes this type of event, so the event stays in the outbox."""
+
+
+class SubscriberError(Exception):
+    """The code or a command disagrees with the list. The message says what to run."""
+
+
+def fan_out(db: DB, type: str, payload: Mapping[str, Any], event_id: str) -> None:
+    """Add a job for each subscriber to this type of event, in the relay's transaction.
+
+    Raises NoSubscriber, or QueueUnreachable if the database is down or broken.
+    """
+    try:
+        names = [name for name, types in load(db).items() if type in types]
+        if not names:
+            raise NoSubscriber(f"no subscriber takes {type}")
+        for name in names:
+            JobQueue(db, name=name).enqueue(type, payload, f"{event_id}:{name}")
+    except (psycopg.DataError, psycopg.IntegrityError):
+        raise  # only these are the event's fault
+    except psycopg.Error as error:
+        raise QueueUnreachable(str(error)) from error
+
+
+def load(db: DB) -> dict[str, list[str]]:
+    """Return each subscriber's event types by its name, oldest subscriber first."""
+    query = "SELECT name, event_types FROM subscribers ORDER BY position"
+    return dict(db.cursor(row_factory=tuple_row).execute(query).fetchall())
+
+
+def require(db: DB, name: str, event_types: Collection[str]) -> None:
+    """Raise SubscriberError unless the relays give these events to this subscriber."""
+    saved = load(db)
+    if name not in saved:
+        raise SubscriberError(
+            f"The database has no subscriber named {name!r}. If it is new, run"
+            f" `{COMMAND} setup`. If it had another name, run `{COMMAND} rename"
+            f" OLD_NAME {name}`. If it was removed or renamed, update this code."
+        )
+    if missing := [type for type in event_types if type not in saved[name]]:
+        raise SubscriberError(
+            f"The database doesn't send {', '.join(missing)} to {name!r}."
+            f" Run `{COMMAND} setup`."
+        )
+
+
+def save(db: DB, event_types: Mapping[str, Collection[str]]) -> None:
+    """Add subscribers, or update their event types, by name. This removes none.
+
+    Raises SubscriberError if one name is new and another is missing. That may be a
+    rename, and with both names in the list, each order would ship twice.
+    """
+    with transaction(db):
+        saved = _lock_and_load(db)
+        new = [name for name in event_types if name not in saved]
+        missing = [name for name in saved if name not in event_types]
+        if new and missing:
+            raise SubscriberError(
+                f"This code adds {', '.join(new)} but lacks {', '.join(missing)}."
+                f" If the code is up to date, first run `{COMMAND} rename OLD_NAME"
+                f" NEW_NAME` or `{COMMAND} remove OLD_NAME`."
+            )
+        for name, types in event_types.items():
+            db.execute(
+                """
+                INSERT INTO subscribers (name, event_types) VALUES (%s, %s)
+                ON CONFLICT (name) DO UPDATE SET event_types = excluded.event_types
+                """,
+                (name, list(types)),
+            )
+    # Release the events that were waiting for a subscriber, even if they were parked.
+    db.execute(
+        """
+        UPDATE outbox SET parked = false, failures = 0, try_at = now()
+        WHERE sent_at IS NULL AND starts_with(last_error, 'NoSubscriber:')
+            AND type IN (SELECT unnest(event_types) FROM subscribers)
+        """
+    )
+
+
+def rename(db: DB, old: str, new: str) -> int:
+    """Rename a subscriber and move its jobs, atomically. Return how many jobs moved.
+
+    The jobs keep their IDs, which are their idempotency keys, and their leases. If
+    `old` is only a queue whose subscriber is gone, `new` must be a subscriber.
+    Raises SubscriberError.
+    """
+    with transaction(db):
+        saved = _lock_and_load(db)
+        if old in saved and new in saved:
+            raise SubscriberError(f"There is already a subscriber named {new!r}.")
+        db.execute("UPDATE subscribers SET name = %s WHERE name = %s", (new, old))
+        moved = db.execute("UPDATE jobs SET queue = %s WHERE queue = %s", (new, old))
+        if old not in saved and not (new in saved and moved.rowcount):
+            raise unknown_name(old, saved)
+    return moved.rowcount
+
+
+def remove(db: DB, name: str) -> None:
+    """Stop a subscriber's new jobs, and keep those it has. Raises SubscriberError."""
+    with transaction(db):
+        saved = _lock_and_load(db)
+        if name not in saved:
+            raise unknown_name(name, saved)
+        db.execute("DELETE FROM subscribers WHERE name = %s", (name,))
+
+
+def unknown_name(name: str, choices: Collection[str]) -> SubscriberError:
+    """Return the error for a name that isn't one of `choices`."""
+    message = f"Unknown subscriber {name!r}. Choose from: {', '.join(choices)}."
+    return SubscriberError(message)
+
+
+def _lock_and_load(db: DB) -> dict[str, list[str]]:
+    # This waits for each relay that has read the list to commit its jobs, and makes
+    # the others wait. Otherwise, a job could arrive in a queue just after its rename.
+    db.execute("LOCK TABLE subscribers")
+    return load(db)

@@ -1,0 +1,229 @@
+"""Adding, renaming and removing subscribers while old processes run, on a real PostgreSQL server."""
+
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import psycopg
+import pytest
+
+from lessons.take_home_postgres import admin, migrations, outbox, shop, subscribers
+from lessons.take_home_postgres.subscribers import SubscriberError
+
+ORDER = {"order_id": 1001, "customer_id": 7, "email": "ada@example.com", "total_kobo": 2_042_500}
+FIRST_DOWNLOAD = Path(__file__).with_name("first_download.sql").read_text(encoding="utf-8")
+
+
+class Version(shop.Fulfillment):
+    """A version of the shop's code with only these subscribers. `handled` lists the IDs of the jobs that it ran."""
+
+    def __init__(self, db, *names):
+        super().__init__(db, None, None)
+        self.queues.clear()
+        self.workers.clear()
+        self.handled = []
+        for name in names:
+            self.subscribe(name, self.handle)
+
+    def handle(self, job):
+        self.handled.append(job.id)
+
+    def work(self):
+        self.relay()
+        for worker in self.workers.values():
+            while worker.run_once():
+                pass
+        return self.handled
+
+
+@pytest.fixture
+def db(open_db):
+    db = open_db()
+    migrations.create_tables(db)
+    Version(db, "email", "warehouse").save_subscribers()
+    return db
+
+
+def add_event(db, id, type="order-paid"):
+    outbox.add_to_outbox(db, type, ORDER, id)
+
+
+def list_jobs(db):
+    return db.execute("SELECT queue, id FROM jobs ORDER BY 1, 2").fetchall()
+
+
+def test_old_relay_serves_a_subscriber_that_it_has_never_heard_of(db):
+    old, new = Version(db, "email", "warehouse"), Version(db, "email", "warehouse", "sms")
+    old.work()
+    new.save_subscribers()
+    add_event(db, "a")
+
+    assert old.work() == ["a:email", "a:warehouse"]
+    assert new.work() == ["a:sms"]
+
+
+def test_worker_refuses_to_start_until_setup_has_saved_its_name_and_types(db):
+    with pytest.raises(SubscriberError, match=r"'sms'.*example setup"):
+        Version(db, "sms").work()
+
+    new = Version(db)
+    new.subscribe("email", print, ["order-paid", "order-refunded"])
+    with pytest.raises(SubscriberError, match=r"order-refunded to 'email'.*example setup"):
+        new.work()
+    new.save_subscribers()
+    assert new.work() == []
+
+
+def test_removal_stops_new_jobs_and_deletes_none_and_no_old_process_undoes_it(db):
+    old = Version(db, "email", "warehouse")
+    old.work()
+    add_event(db, "a")
+    old.relay()
+
+    subscribers.remove(db, "warehouse")
+    add_event(db, "b")
+
+    assert old.work() == ["a:email", "b:email", "a:warehouse"]
+    with pytest.raises(SubscriberError):
+        Version(db, "warehouse").work()
+    assert list(subscribers.load(db)) == ["email"]
+
+
+def test_setup_removes_no_subscriber_and_says_that_the_code_lacks_one(db, capsys):
+    admin.setup(db, Version(db, "email"))
+
+    assert "warehouse takes order-paid, but this code has no handler" in capsys.readouterr().out
+
+
+def test_setup_refuses_what_may_be_a_rename_and_cannot_undo_one(db):
+    with pytest.raises(SubscriberError, match=r"adds shipping but lacks warehouse.*rename"):
+        Version(db, "email", "shipping").save_subscribers()
+
+    subscribers.rename(db, "warehouse", "shipping")
+    with pytest.raises(SubscriberError, match="adds warehouse but lacks shipping"):
+        Version(db, "email", "warehouse").save_subscribers()
+
+    assert list(subscribers.load(db)) == ["email", "shipping"]
+
+
+def test_rename_in_a_rolling_deploy_ships_each_order_once(db):
+    old, new = Version(db, "warehouse"), Version(db, "shipping")
+    old.work()
+    for id in ("running", "waiting"):
+        add_event(db, id)
+    old.relay()
+    running = old.queues["warehouse"].claim()
+
+    assert subscribers.rename(db, "warehouse", "shipping") == 2
+    add_event(db, "later")
+
+    assert old.work() == []
+    assert new.work() == ["waiting:warehouse", "later:shipping"]
+    assert old.queues["warehouse"].ack(running.token) == "done"
+
+
+def test_rename_waits_for_a_relay_that_has_read_the_old_name(db, open_db):
+    with ThreadPoolExecutor() as pool:
+        with db.transaction():
+            subscribers.fan_out(db, "order-paid", ORDER, "a")
+            renaming = pool.submit(subscribers.rename, open_db(), "warehouse", "shipping")
+            while not renaming.done() and not db.execute("SELECT 1 FROM pg_locks WHERE NOT granted").fetchone():
+                time.sleep(0.01)
+        assert renaming.result() == 1
+
+    assert list_jobs(db) == [("email", "a:email"), ("shipping", "a:warehouse")]
+
+
+def test_relay_that_waited_for_a_rename_uses_the_new_name(db, open_db):
+    add_event(db, "a")
+    with ThreadPoolExecutor() as pool:
+        with db.transaction():
+            subscribers.rename(db, "warehouse", "shipping")
+            relaying = pool.submit(Version(open_db()).relay)
+            while not relaying.done() and not db.execute("SELECT 1 FROM pg_locks WHERE NOT granted").fetchone():
+                time.sleep(0.01)
+        assert relaying.result() == 1
+
+    assert list_jobs(db) == [("email", "a:email"), ("shipping", "a:shipping")]
+
+
+def test_rename_that_fails_changes_nothing(db):
+    subscribers.fan_out(db, "order-paid", ORDER, "a")
+    db.execute("ALTER TABLE jobs ADD CHECK (queue <> 'shipping')")
+
+    with pytest.raises(psycopg.IntegrityError):
+        subscribers.rename(db, "warehouse", "shipping")
+    for old, new in [("warehouse", "email"), ("wharehouse", "shipping"), ("wharehouse", "email")]:
+        with pytest.raises(SubscriberError):
+            subscribers.rename(db, old, new)
+
+    assert list(subscribers.load(db)) == ["email", "warehouse"]
+    assert list_jobs(db) == [("email", "a:email"), ("warehouse", "a:warehouse")]
+
+
+def test_commands_see_the_dead_letters_of_a_queue_that_has_no_subscriber(db, capsys):
+    queue = shop.JobQueue(db, name="depot")
+    for id in "abc":
+        queue.enqueue("order-paid", ORDER, f"{id}:depot")
+        queue.fail(queue.claim().token, "no such item", permanent=True)
+    code = Version(db, "warehouse")
+
+    admin.replay(db, "a:depot")
+    admin.list_dead_letters(db)
+    admin.rename(db, code, "depot", "warehouse")
+    admin.list_dead_letters(db)
+    admin.replay_all(db, "warehouse")
+
+    output = capsys.readouterr().out
+    assert "rename depot NEW_NAME" in output
+    assert "b:depot failed on attempt 1: no such item" in output
+    assert "b:depot failed on attempt 1 in warehouse: no such item" in output
+    assert sorted(code.work()) == ["a:depot", "b:depot", "c:depot"]
+
+
+def test_event_waits_for_a_subscriber_to_its_type_and_reaches_no_other(db):
+    code = Version(db, "email", "warehouse")
+    outbox.add_to_outbox(db, "order-refunded", {"order_id": 1001}, "a")
+    assert code.work() == []
+    assert db.execute("UPDATE outbox SET parked = true WHERE sent_at IS NULL").rowcount == 1  # 13 hours later
+
+    code.subscribe("refunds", code.handle, ["order-refunded"])
+    code.save_subscribers()
+    add_event(db, "b")
+
+    assert code.work() == ["b:email", "b:warehouse", "a:refunds"]
+
+
+def test_setup_does_not_release_an_event_that_was_parked_for_another_reason(db):
+    add_event(db, "a")
+    outbox.relay_batch(db, lambda *event: 1 / 0, max_attempts=1)
+
+    Version(db, "email", "warehouse").save_subscribers()
+
+    assert db.execute("SELECT parked FROM outbox").fetchall() == [(True,)]
+
+
+@pytest.mark.parametrize("event_types", ["order-refunded", []])
+def test_event_types_must_be_a_list(db, event_types):
+    with pytest.raises(ValueError, match="event_types"):
+        Version(db).subscribe("refunds", print, event_types)
+
+
+@pytest.mark.parametrize("old_tables", ["", FIRST_DOWNLOAD], ids=["empty", "first download"])
+def test_setups_at_the_same_time_give_the_same_tables_as_a_new_shop(open_db, postgres, old_tables):
+    describe = """
+        SELECT concat_ws(' ', table_name, ordinal_position, column_name, udt_name, is_nullable, column_default)
+        FROM information_schema.columns WHERE table_schema = current_schema()
+        UNION ALL
+        SELECT replace(indexdef, schemaname, '') FROM pg_indexes WHERE schemaname = current_schema() ORDER BY 1
+    """
+    db = open_db()
+    db.execute(old_tables)
+
+    with ThreadPoolExecutor() as pool:
+        results = list(pool.map(migrations.create_tables, [open_db() for _ in range(4)]))
+
+    assert results.count("The tables are up to date") == 3
+    with psycopg.connect(postgres.create_database()) as new_shop:
+        new_shop.execute(shop.SCHEMA)
+        assert db.execute(describe).fetchall() == new_shop.execute(describe).fetchall()

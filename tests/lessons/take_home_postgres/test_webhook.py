@@ -1,0 +1,99 @@
+"""The README's webhook handler ships an order once, and raises if a payment needs a person."""
+
+import re
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from lessons.catalog.excerpts import read_source
+from lessons.take_home_postgres import orders, outbox, shop
+
+README = read_source("take_home_postgres/README.md")
+CODE = re.search(r"## Take real payments.+?```python\n(.+?)```", README, re.DOTALL)[1]
+ORDER = {"order_id": 1001, "customer_id": 7, "email": "ada@example.com", "total_kobo": 2_042_500}
+SESSION = {
+    "id": "cs_1",
+    "payment_status": "paid",
+    "currency": "ngn",
+    "amount_total": 2_042_500,
+    "metadata": {"order_id": "1001", "customer_id": "7"},
+}
+
+
+@pytest.fixture
+def db(open_db):
+    db = open_db()
+    db.execute(shop.SCHEMA)
+    orders.save_if_new(db, ORDER)
+    return db
+
+
+def deliver(db, type="checkout.session.completed", **changes):
+    names = {}
+    exec(CODE.replace("from shop.", "from lessons.take_home_postgres."), names)
+    names["handle_verified_event"](db, {"type": type, "data": {"object": SESSION | changes}})
+
+
+def events(db):
+    return [payload for (payload,) in db.execute("SELECT payload FROM outbox")]
+
+
+def test_event_that_comes_twice_ships_once(db):
+    deliver(db)
+    deliver(db)
+
+    assert events(db) == [ORDER]
+
+
+def test_events_that_come_at_once_ship_once(db, open_db):
+    with ThreadPoolExecutor(8) as pool:
+        list(pool.map(deliver, [open_db() for _ in range(8)]))
+
+    assert events(db) == [ORDER]
+
+
+def test_event_that_comes_again_after_the_outbox_is_cleaned_ships_nothing(db):
+    deliver(db)
+    db.execute("UPDATE outbox SET sent_at = now() - interval '30 days'")
+    assert outbox.delete_sent(db) == 1
+
+    deliver(db)
+
+    assert events(db) == []
+
+
+def test_delayed_payment_ships_when_it_succeeds_even_if_its_first_event_comes_late(db):
+    deliver(db, payment_status="unpaid")
+    deliver(db, "checkout.session.expired")
+    assert events(db) == []
+
+    deliver(db, "checkout.session.async_payment_succeeded")
+    deliver(db, payment_status="unpaid")
+
+    assert events(db) == [ORDER]
+    assert orders.is_paid(db, ORDER)
+
+
+@pytest.mark.parametrize(
+    ("changes", "message"),
+    [
+        ({"metadata": {"order_id": "1002", "customer_id": "7"}}, "order 1002 .* has no row"),
+        ({"metadata": {"order_id": "1001", "customer_id": "8"}}, "customer_id is 8"),
+        ({"amount_total": 100}, "total_kobo is 100"),
+        ({"currency": "idr"}, "currency of cs_1 is idr"),
+    ],
+)
+def test_payment_that_does_not_match_its_order_is_an_error_and_ships_nothing(db, changes, message):
+    with pytest.raises(orders.InvalidOrder, match=message):
+        deliver(db, **changes)
+
+    assert (events(db), orders.is_paid(db, ORDER)) == ([], False)
+
+
+def test_second_payment_for_an_order_is_an_error(db):
+    deliver(db)
+
+    with pytest.raises(orders.InvalidOrder, match="already paid, but not by cs_2"):
+        deliver(db, id="cs_2")
+
+    assert events(db) == [ORDER]
