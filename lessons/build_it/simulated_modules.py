@@ -2,6 +2,7 @@
 
 import _thread
 import atexit
+import base64
 import os
 import random
 import sys
@@ -10,7 +11,6 @@ import time
 import uuid
 from collections.abc import Iterator
 from contextlib import contextmanager
-from functools import partial
 from types import ModuleType
 from typing import TYPE_CHECKING
 
@@ -30,11 +30,21 @@ def simulate_module(name: str, copy: "Copy") -> ModuleType | None:
     if name == "atexit":  # A simulated process never exits normally, and its handlers mustn't run when Python does.
         return copy_module(atexit, register=lambda function, /, *args, **kwargs: function)
     if name == "threading":
-        return copy_module(threading, Lock=partial(_Lock, copy))
+        return copy_module(threading, Lock=_bind(_Lock, copy), Event=_bind(_Event, copy), local=_Local)
     if name == "_thread":
-        return copy_module(_thread, allocate_lock=partial(_Lock, copy))
+        return copy_module(_thread, allocate_lock=_bind(_Lock, copy))
     if name == "uuid":
         return copy_module(uuid, uuid4=lambda: uuid.UUID(int=random.getrandbits(128), version=4))
+    if name == "secrets":
+        return copy_module(
+            sys.modules["secrets"],
+            choice=random.choice,
+            randbelow=random.randrange,
+            randbits=random.getrandbits,
+            token_bytes=_draw_bytes,
+            token_hex=lambda nbytes=None: _draw_bytes(nbytes).hex(),
+            token_urlsafe=lambda nbytes=None: base64.urlsafe_b64encode(_draw_bytes(nbytes)).rstrip(b"=").decode(),
+        )
     return simulate_clock_or_os(name, copy)
 
 
@@ -68,9 +78,10 @@ def _set_time_zone(zone: str | None) -> None:
 class _Lock:
     """A lock for a process that has one thread. A real one would hang the check, and hide its state from a snapshot."""
 
-    def __init__(self, copy: "Copy") -> None:
-        self._copy = copy
-        self._is_locked = False
+    _copy: "Copy"
+
+    def __init__(self) -> None:
+        self._is_locked = False  # Setting this later would look like a change, even after a release.
 
     def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
         if not self._is_locked:
@@ -95,3 +106,40 @@ class _Lock:
 
     def __exit__(self, *error: object) -> None:
         self.release()
+
+
+class _Event:
+    """An event that no other thread can set. Waiting with a timeout is a way to sleep, on the simulated clock."""
+
+    _copy: "Copy"
+    _is_set = False
+
+    def is_set(self) -> bool:
+        return self._is_set
+
+    def set(self) -> None:
+        self._is_set = True
+
+    def clear(self) -> None:
+        self._is_set = False
+
+    def wait(self, timeout: float | None = None) -> bool:
+        if self._is_set:
+            return True
+        if timeout is None:
+            self._copy.runtime.refuse(WAITS_FOREVER)
+        self._copy.sleep(max(timeout, 0))
+        return False
+
+
+class _Local:
+    """The attributes of a process's only thread, where a snapshot can see them."""
+
+
+def _bind(cls: type, copy: "Copy") -> type:
+    """Return a subclass whose instances belong to a copy of the file."""
+    return type(cls.__name__.lstrip("_"), (cls,), {"_copy": copy})
+
+
+def _draw_bytes(nbytes: int | None = None) -> bytes:
+    return random.randbytes(32 if nbytes is None else nbytes)

@@ -1,4 +1,7 @@
-"""The wait for a pass of Build it's final round in Chromium. The baseline is the same check outside the browser."""
+"""The wait for a pass of Build it's final round in Chromium.
+
+The baseline for our solution is the same check outside the browser. For the other designs, it is our solution's wait.
+"""
 
 from collections.abc import Iterator
 from functools import partial
@@ -15,25 +18,32 @@ from tests.benchmarks.waits import time_click, visit
 from tests.browser.browser_helpers import find_chromium, write_code
 
 TIMEOUT_MS = 600_000
+SOLUTION = read_source(f"build_it/versions/{ROUNDS[-1].solution}.py")
 CACHED_FUNCTION = """
 @functools.cache
 def load_settings():
     return {}
 """
-DESIGNS = {
-    "Our solution": read_source(f"build_it/versions/{ROUNDS[-1].solution}.py"),
-    "A design with a dataclass, an enum and a decorator": TYPED_DESIGN,
-    "The same design with a cached function": TYPED_DESIGN + CACHED_FUNCTION,
+WORKER_ID = "WORKER_ID = uuid.uuid4()\n"
+ADDITIONS = {
+    "A design with a dataclass, an enum and a decorator": "",
+    "The same design with a top-level `uuid4()` and a cached function": WORKER_ID + CACHED_FUNCTION,
+    "The same design with a top-level lock": "import threading\nLOCK = threading.Lock()\n",
+    "The same design with a top-level clock read": "STARTED_AT = datetime.now(UTC)\n",
 }
+"""The lines that each design adds to TYPED_DESIGN."""
 
 
 def run(rounds: int = 3) -> Iterator[Comparison]:
     with TemporaryDirectory() as folder, start_app(folder) as server, sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=find_chromium(), args=["--disable-gpu"])
-        for label, source in DESIGNS.items():
-            subject = partial(measure_in_browser_s, browser, server.port, source)
-            baseline = partial(measure_in_python_s, source)
-            yield compare(label, "s", subject=subject, baseline=baseline, rounds=rounds)
+        measure = partial(measure_in_browser_s, browser, server.port)
+        solution = compare(
+            "Our solution", "s", subject=partial(measure, SOLUTION), baseline=measure_in_python_s, rounds=rounds
+        )
+        yield solution
+        for label, addition in ADDITIONS.items():
+            yield Comparison(label, "s", [measure(TYPED_DESIGN + addition) for _ in range(rounds)], solution.subject)
 
 
 def measure_in_browser_s(browser: Browser, port: int, source: str) -> float:
@@ -47,5 +57,5 @@ def measure_in_browser_s(browser: Browser, port: int, source: str) -> float:
         return seconds
 
 
-def measure_in_python_s(source: str) -> float:
-    return measure_pass_ms(source) / 1_000
+def measure_in_python_s() -> float:
+    return measure_pass_ms(SOLUTION) / 1_000

@@ -80,6 +80,7 @@ ALLOWED = {
     "late import": ("", "import colorsys"),
     "database in memory": ("", "sqlite3.connect(':memory:').close()"),
     "lock with a timeout": ("", "lock = threading.Lock()\nassert lock.acquire() and not lock.acquire(timeout=5)"),
+    "event as a sleep": ("", "start = time.time()\nthreading.Event().wait(2)\nassert time.time() > start + 1"),
     "condition": ("ready = threading.Condition(threading.Lock())", "with ready: ready.notify()"),
 }
 """Code for the top level and for the worker."""

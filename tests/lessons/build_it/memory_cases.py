@@ -90,6 +90,8 @@ RESTORABLE = {
     "function attribute": "def f(): f.n = getattr(f, 'n', 0) + 1; return f.n",
     "deque": "q = collections.deque([1, 2])\ndef f(): return q.pop()",
     "rotated deque": "q = collections.deque([1, 2], 2)\ndef f(): q.rotate(); return q[0]",
+    "event": "event = threading.Event()\ndef f(): old = event.is_set(); event.set(); return old",
+    "thread-local": "c = threading.local()\ndef f(): c.n = getattr(c, 'n', 0) + 1; return c.n",
     "held lock": "lock = threading.Lock()\ndef f(): return lock.acquire(blocking=False)",
     "cache": "g = functools.cache(lambda: [1, 2])\ndef f(): return g().pop()",
     "value in a full cache": "g = functools.cache(lambda: [1, 2]); g()\ndef f(): return g().pop()",
@@ -150,6 +152,7 @@ READS_AN_INPUT = {
     "random number": "random.random()\ndef f(): return random.random()",
     "seed": "random.seed(1)\ndef f(): return random.random(), os.getpid()",
     "UUID": "name = uuid.uuid4()\ndef f(): return name",
+    "secret": "import secrets\nname = secrets.token_hex(4), secrets.token_urlsafe()\ndef f(): return name",
     "UUID and clock": "name = f'{uuid.uuid4()} {time.time()}'\ndef f(): return name",
 }
 DIFFERENT_EACH_TIME = {
