@@ -23,6 +23,9 @@ from tests.lessons.build_it.memory_cases import CASES
 from webapp.http import assets
 from webapp.stage.checked_run import CheckedRun
 
+# Loading a page would start Python from the beginning.
+MARK_THE_DOCUMENT = "document.isMarked = true"
+IS_THE_SAME_DOCUMENT = "document.isMarked"
 SANITIZE = """async ([url, inputs]) => {
   const { sanitizeStage } = await import(url);
   return inputs.map((html) => sanitizeStage(html, "/build?round=1"));
@@ -93,7 +96,7 @@ def test_learner_watches_a_failure_fixes_it_and_carries_the_code_on(open_page, v
     assert violations(page) == []
 
     run_code(page)
-    worker = page.workers[0]  # On a slow machine, a spare may start too.
+    page.evaluate(MARK_THE_DOCUMENT)
     expect(result).to_contain_text("Ada is credited twice")
     expect(page.locator(".cm-label + .cm-line")).to_contain_text("mailer.send_receipt")
     expect(page.get_by_test_id("log")).to_contain_text("Worker A crashes")
@@ -145,7 +148,7 @@ def test_learner_watches_a_failure_fixes_it_and_carries_the_code_on(open_page, v
     page.go_forward()
     expect(page.locator(".chip[aria-current]")).to_contain_text(ROUNDS[1].title)
     expect(editor).to_have_value(own_code)
-    assert worker in page.workers
+    assert page.evaluate(IS_THE_SAME_DOCUMENT)
 
 
 def test_reader_answers_reviews_on_a_phone_and_fixes_one_without_touching_their_draft(open_page, violations):
@@ -163,7 +166,7 @@ def test_reader_answers_reviews_on_a_phone_and_fixes_one_without_touching_their_
     expect(answer).to_contain_text("Not quite")
     expect(page.get_by_test_id("announcer")).to_contain_text("Not quite")
     expect(page.locator("#result")).to_contain_text("2 receipts", timeout=PYTHON_TIMEOUT_MS)
-    worker = page.workers[0]
+    page.evaluate(MARK_THE_DOCUMENT)
     expect(explanation).to_be_focused()
     expect(answer).to_be_in_viewport()
     expect(page.locator(".chip.passed")).to_have_count(0)
@@ -190,7 +193,7 @@ def test_reader_answers_reviews_on_a_phone_and_fixes_one_without_touching_their_
 
     page.get_by_role("link", name="Build it yourself").click()
     expect(page.locator("textarea")).to_have_value("mine = 1")
-    assert worker in page.workers
+    assert page.evaluate(IS_THE_SAME_DOCUMENT)
 
 
 def test_a_review_without_a_bug_can_be_completed_after_a_wrong_answer(open_page):
@@ -335,10 +338,10 @@ sys.modules["webapp.stage.checked_run"].CheckedRun.render = lambda run, query: {
         assert covered["inside"] > 0
         assert covered["outside"] == 0
 
-    worker = page.workers[0]
+    page.evaluate(MARK_THE_DOCUMENT)
     page.get_by_role("link", name="Continue").press("Enter")
     run_code(page)
-    assert worker in page.workers  # A link that loaded a page would have ended it.
+    assert page.evaluate(IS_THE_SAME_DOCUMENT)
 
 
 @pytest.mark.parametrize("round", ROUNDS, ids=lambda round: round.start)
@@ -408,11 +411,6 @@ def test_threads_and_calls_without_a_fault_point_are_refused_in_pyodide(open_pag
         run_code(page)
         expect(page.locator("#result"), code).to_contain_text(refusal_cases.expected_headline(source))
         expect(page.locator("#story"), code).to_contain_text("Build it can't check")
-
-    # The checks share an interpreter, and a refusal mustn't carry over.
-    write_code(page, refusal_cases.SOLUTION)
-    run_code(page)
-    expect(page.locator("#result")).to_have_attribute("data-status", "passed")
 
 
 @pytest.mark.parametrize("source", refusal_cases.GENERATORS.values(), ids=refusal_cases.GENERATORS)

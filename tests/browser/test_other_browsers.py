@@ -206,6 +206,22 @@ def test_learner_fails_and_then_passes_every_round_of_build_it(driver, server):
             find(driver, "#stage .diagram svg")
 
 
+def test_changed_code_is_checked_by_a_python_that_starts_from_a_snapshot(driver, server):
+    draft = ("queue-lab:draft:build-it/checkout.py", excerpts.read_source(f"build_it/versions/{ROUNDS[0].solution}.py"))
+    driver.get(f"{server.url}/healthz")
+    driver.execute_script("localStorage.setItem(...arguments)", *draft)
+    driver.get(f"{server.url}/build")
+    find(driver, ".code-editor")
+
+    for buttons, status in ((["run"], "passed"), (["reset", "accept", "run"], "failed")):
+        for name in buttons:
+            driver.execute_script("arguments[0].click()", find(driver, f"[data-{name}]"))
+        find(driver, "[data-outcome], [data-python=failed]", CHECK_TIMEOUT_MS)
+        assert find(driver, "[data-outcome]").get_attribute("data-outcome") == "ok"
+        assert find(driver, "#result").get_attribute("data-status") == status
+    find(driver, "#stage .diagram svg")
+
+
 def test_a_copied_reference_file_is_the_same_program(driver, server):
     from selenium.webdriver import ActionChains, Keys
 

@@ -40,10 +40,11 @@ export class Sandbox {
 
   /**
    * Start Python when `download`, a promise from `downloadPython`, resolves.
-   * `ready` resolves when Python can run code, or rejects with a message for the learner.
+   * `ready` resolves when Python can run code, or rejects with a message for the learner. With `preloadStage` and no
+   * `snapshot`, it resolves to a snapshot, from which another Sandbox can start much sooner.
    */
-  constructor(download, { preloadStage }) {
-    this.ready = this.#start(download, preloadStage);
+  constructor(download, { preloadStage, snapshot }) {
+    this.ready = this.#start(download, { preloadStage, snapshot });
   }
 
   /** Send a message, and pass every reply to `onReply(type, data)`. */
@@ -58,20 +59,21 @@ export class Sandbox {
     this.#frame.remove();
   }
 
-  async #start(download, preloadStage) {
+  async #start(download, options) {
     const frame = this.#openFrame();
     const { runtime, files } = await download;
     const framePort = await withTimeout(frame, FRAME_TIMEOUT_MS, FRAME_FAILED);
     const started = new Promise((resolve, reject) => {
       framePort.onmessage = ({ data }) => reject(describeFailure(data));
       framePort.postMessage(new TextDecoder().decode(runtime.worker), [this.#channel.port2]);
-      this.request({ type: "init", runtime, files, preloadStage }, (type, data) => {
-        if (type === "ready") resolve();
+      this.request({ type: "init", runtime, files, ...options }, (type, data) => {
+        if (type === "ready") resolve(data);
         else if (type === "failed") reject(describeFailure(data));
       });
     });
-    await withTimeout(started, START_TIMEOUT_MS, TOO_SLOW);
+    const snapshot = await withTimeout(started, START_TIMEOUT_MS, TOO_SLOW);
     this.isReady = true;
+    return snapshot;
   }
 
   /** Add the frame to the page, and resolve to a port that leads to its script. Stays pending if it doesn't load. */
