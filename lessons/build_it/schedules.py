@@ -139,6 +139,8 @@ class Schedule(NamedTuple):
 
     A timeout becomes the start of an outage: its call goes through, and the later ones don't.
     """
+    max_failures: int | None = None
+    """The number of failed calls after which a long outage ends early, so that it can end inside a retry loop."""
     max_clicks: int | None = None
     """The click after which a customer gives up, during a long outage of the card provider."""
     mid_statement: bool = False

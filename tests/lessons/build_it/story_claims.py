@@ -26,7 +26,7 @@ class Write(NamedTuple):
 
 
 class Happening(NamedTuple):
-    """A recorded fact. `order_id` is the order of the job that its actor had claimed last."""
+    """A recorded fact. `order_id` is the order that its actor had last claimed or charged for."""
 
     fact: facts.Fact
     caption: str
@@ -52,6 +52,8 @@ class Record:
                     orders_of_jobs[fact.job] = fact.payload.get("order_id")
                 if isinstance(fact, facts.Claimed):
                     latest_orders[fact.actor] = orders_of_jobs.get(fact.job)
+                if isinstance(fact, facts.SideEffect) and fact.kind == "charge":
+                    latest_orders[fact.actor] = int(fact.key)
                 writes = []
                 for table, id, row in getattr(fact, "rows", ()):
                     old, new = (dict(zip(columns[table], r or (), strict=False)) for r in (rows.get((table, id)), row))
