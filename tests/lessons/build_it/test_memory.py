@@ -1,10 +1,15 @@
 """Reusing a loaded file changes no run and no verdict. `test_designs.py` also compares runs, in its long searches."""
 
+import random
+
 import pytest
 
+from lessons.build_it import explorer
+from lessons.build_it.explorer import run_trial
 from lessons.build_it.memory import CopyPool
 from lessons.build_it.report import check
 from lessons.build_it.rounds import ROUNDS
+from lessons.catalog.excerpts import read_source
 from tests.lessons.build_it.designs import CORRECT, WRONG, receipt, source_of
 from tests.lessons.build_it.memory_cases import CASES, check_case
 
@@ -37,6 +42,50 @@ def test_state_on_a_shared_object_doesnt_leak_into_the_next_run():
     """)
 
     assert check(source_of(design), ROUNDS[0]).status == "passed"
+
+
+TOP_LEVEL_KEYS = {
+    "UUID": "KEY = uuid.uuid4()\ndef key(order): return KEY, order['order_id']",
+    "clock": "KEY = time.time()\ndef key(order): return KEY, order['order_id']",
+    "cache": (
+        "import functools\nkey_of = functools.cache(lambda id: uuid.uuid4())\n"
+        "def key(order): return key_of(order['order_id'])"
+    ),
+}
+
+
+@pytest.mark.parametrize("top_level", TOP_LEVEL_KEYS.values(), ids=TOP_LEVEL_KEYS)
+def test_crash_loses_a_key_that_a_reused_copy_holds(top_level):
+    design = f"{top_level}\n" + receipt("finish(queue, mailer, job, key(order))")
+
+    assert "2 receipts" in check(source_of(design), ROUNDS[0]).headline
+
+
+@pytest.mark.parametrize("number", [2, pytest.param(5, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("top_level", TOP_LEVEL_KEYS.values(), ids=TOP_LEVEL_KEYS)
+def test_runs_are_the_same_with_copies_that_hold_a_random_value_or_a_time(top_level, number, monkeypatch):
+    solution = read_source(f"build_it/versions/{ROUNDS[number - 1].solution}.py")
+    # The worker waits for a time that depends on its key, so a wrong key changes the run.
+    wait = "        time.sleep(hash(str(key(job.payload))) % 1000 / 1000)\n"
+    claim = "    if job := queue.claim():\n"
+    source = f"import time, uuid\n{top_level}\n{solution.replace(claim, claim + wait)}"
+    pools = set()
+
+    def summarize(trial):
+        return trial.injector.points, trial.world.clock.now(), trial.findings.after_clock_read, random.getstate()
+
+    def run_twice(program, database, round, schedule, pool):
+        expected = summarize(run_trial(program, database, round, schedule))
+        trial = run_trial(program, database, round, schedule, pool)
+        assert summarize(trial) == expected, schedule
+        pools.add(pool)
+        return trial
+
+    monkeypatch.setattr(explorer, "run_trial", run_twice)
+
+    assert wait in source
+    assert check(source, ROUNDS[number - 1]).status == "passed"
+    assert [pool._is_reusing for pool in pools] == [True]
 
 
 @pytest.mark.slow
