@@ -528,6 +528,28 @@ def test_back_to_the_plan_editor_shows_the_saved_plan_or_the_unsaved_text(driver
         wait_for_editor("# edcbaMy class", "Unsaved changes")
 
 
+def test_back_does_not_show_the_restore_link_to_the_next_person(driver, monkeypatch):
+    from selenium.webdriver import Keys
+
+    key = "the-instructor-key-of-this-test"
+    monkeypatch.setenv("QUEUE_LAB_INSTRUCTOR_KEY", key)
+    with Server() as server:
+        driver.get(f"{server.url}/teach/plans/new")
+        find(driver, "#key").send_keys(key, Keys.RETURN)
+        find(driver, "[value=save]").click()
+        find(driver, "#save-state.good")
+        driver.get(f"{server.url}/teach/sign-out")
+        find(driver, "[value=shared]").click()
+        find(driver, "main .primary").click()
+        find(driver, "#restore-link")
+        find(driver, "main .primary").click()
+        find(driver, "#signed-out")
+
+        driver.execute_script("history.back()")
+
+        assert "no link to keep" in find(driver, "h1 + p:has(~ form [name=list])").text
+
+
 def test_the_plan_editor_keeps_its_draft_if_the_author_left_during_a_save(driver, monkeypatch):
     from selenium.webdriver import Keys
 

@@ -4,7 +4,7 @@
 import { showStatus, UNREACHABLE } from "../lib/status.js";
 import { DISCARD_QUESTION, filterDrafts } from "./draft-list.js";
 import { post } from "./requests.js";
-import { onSignOut } from "./sign-out.js";
+import { beforeReload } from "./sign-out.js";
 import { TabDraft } from "./tab-draft.js";
 
 const TIMEOUT_MS = 60_000;
@@ -180,16 +180,10 @@ addEventListener("beforeunload", (event) => {
 });
 addEventListener("pagehide", () => isReloading || draft.keep());
 
-// Back can bring this page out of the browser's cache just as it was left, although the plan may have changed since.
-addEventListener("pageshow", ({ persisted }) => {
-  if (!persisted) return;
-  text.readOnly = true;
-  label.textContent = "Loading…";
-  reload();
-});
-
-onSignOut((isShared) => {
-  if (isShared) draft.discard();
-  else draft.keep();
+// A page from the back/forward cache kept its draft when the author left, and a sign-out may have deleted it since.
+beforeReload((reason) => {
+  if (reason === "shared computer") draft.discard();
+  if (reason === "own computer") draft.keep();
+  if (reason === "cache") text.readOnly = true;
   isReloading = true;
 });

@@ -1,6 +1,8 @@
 // @ts-check
 // Puts a restore link in its page's form. The link stays in the address bar, to be bookmarked, until the form is sent.
 
+import "./sign-out.js";
+
 const field = /** @type {HTMLInputElement} */ (document.querySelector("#token"));
 
 function fillField() {

@@ -3,11 +3,11 @@
 // showing the notes, and the link that takes over the class.
 
 const channel = new BroadcastChannel("signed out");
-/** @type {(isShared: boolean) => void} */
+/** @type {(reason: "own computer" | "shared computer" | "cache") => void} */
 let prepareToReload = () => {};
 
-/** Call a function before a sign-out in another window reloads this one. @param {typeof prepareToReload} callback */
-export function onSignOut(callback) {
+/** Call a function before this module reloads the page. @param {typeof prepareToReload} callback */
+export function beforeReload(callback) {
   prepareToReload = callback;
 }
 
@@ -17,6 +17,14 @@ export function announceSignOut(isShared) {
 }
 
 channel.addEventListener("message", ({ data }) => {
-  prepareToReload(data.isShared === true);
+  prepareToReload(data.isShared ? "shared computer" : "own computer");
+  location.reload();
+});
+
+// WebKit's Back button brings a page out of its cache despite no-store, and that page has missed any sign-out since.
+addEventListener("pageshow", ({ persisted }) => {
+  if (!persisted) return;
+  prepareToReload("cache");
+  document.body.hidden = true;
   location.reload();
 });
