@@ -2,12 +2,12 @@
 
 import re
 from dataclasses import replace
-from urllib.parse import urlsplit
 
 from flask import Blueprint, Response, jsonify, make_response, redirect, render_template, request, url_for
 from werkzeug.exceptions import RequestEntityTooLarge
 
 from lessons.authoring import params
+from lessons.authoring.address import Address
 from lessons.catalog import contents
 from webapp.content.navigation import next_page
 from webapp.db import DatabaseUnavailable
@@ -187,7 +187,7 @@ def _goals_reached_at(url: str) -> list[str]:
     The server judges the run that the URL describes, so a browser can't claim a goal that it didn't reach.
     """
     try:
-        scenario = find_scenario(urlsplit(url).path.strip("/"))
+        scenario = find_scenario(Address.parse(url).slug)
         chapter = find_chapter(scenario.chapter_slug)
         if not any(scene.goals and scene.scenario is scenario for scene in chapter.scenes):
             return []

@@ -33,13 +33,20 @@ function awaitFeedback() {
   document.addEventListener("progress:settled", onSettled, { signal: listening.signal });
 }
 
+/** @param {HTMLFormElement} form */
+const readFields = (form) => /** @type {Record<string, string>} */ (Object.fromEntries(new FormData(form)));
+
 form?.addEventListener("submit", (event) => {
-  const fields = /** @type {Record<string, string>} */ (Object.fromEntries(new FormData(form)));
-  delete fields.waiting;
-  save(form.action, fields);
-  if (attemptForm) return markWaiting(form, "1"); // The server grades it without the database.
-  event.preventDefault();
-  awaitFeedback();
+  const { waiting: _, ...answer } = readFields(form);
+  if (attemptForm) {
+    const number = form.action.split("/").at(-1);
+    save(`${attemptForm.action}/${number}`, { ...answer, ...readFields(attemptForm) });
+    markWaiting(form, "1"); // The server grades it without the database.
+  } else {
+    event.preventDefault();
+    save(form.action, answer);
+    awaitFeedback();
+  }
 });
 
 const waiting = form && !attemptForm && findWaiting(form.action);
@@ -47,4 +54,4 @@ if (waiting) {
   /** @type {RadioNodeList | HTMLTextAreaElement} */ (form.elements.namedItem("answer")).value = waiting.get("answer");
   awaitFeedback();
 }
-if (attemptForm && !findWaiting(attemptForm.action)) save(attemptForm.action);
+if (attemptForm) save(attemptForm.action, readFields(attemptForm));

@@ -159,6 +159,17 @@ def test_a_quiz_answer_that_was_not_saved_is_saved_with_the_next_or_by_a_button(
     assert [question["answer"] for question in attempt["questions"]] == ["a", "b", None, None, None]
 
 
+def test_an_unsaved_attempt_can_be_saved_by_a_server_with_another_signing_key(client, lock, make_app):
+    with lock():
+        form = select(client.post("/quiz", follow_redirects=True), "#save-attempt")
+    restarted = make_app().test_client()
+    fields = {"attempt": form.input["value"], "answer": "a"}
+
+    assert send(restarted, ".", f"{form['action']}/1", fields).json["saved"] is True
+    assert exported(restarted)["quiz"][0]["questions"][0]["answer"] == "a"
+    assert send(restarted, ".", form["action"], {"attempt": "[]"}).json["problems"][0]["field"] == "attempt.questions"
+
+
 def import_into(client, data):
     file = (io.BytesIO(json.dumps(data).encode()), "progress.json")
     return " ".join(
