@@ -19,7 +19,9 @@ const input = /** @type {HTMLInputElement} */ (document.getElementById("file"));
  * @param {RequestInit} [options]
  */
 async function request(url, options) {
-  const response = await fetch(url, { ...options, headers: { Accept: "application/json" } }).catch(() => Response.error());
+  const response = await fetch(url, { ...options, headers: { Accept: "application/json" } }).catch(() =>
+    Response.error(),
+  );
   if (response.ok) return response;
   const data = await response.json().catch(() => ({}));
   throw new Error(data.message ?? UNREACHABLE);
