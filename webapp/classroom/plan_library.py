@@ -93,13 +93,20 @@ def list_saved(instructor: str | None) -> list[SavedPlan]:
         return saved_plans.list_plans(connection, instructor)
 
 
-def save(plan: SavedPlan) -> int:
-    """Store a plan, even with mistakes, and return its version. Raises Forbidden and saved_plans.StalePlanError."""
+def save(plan: SavedPlan, *, is_new: bool) -> int:
+    """Store a plan, even with mistakes, and return its version. Raises Forbidden and saved_plans.StalePlanError.
+
+    A plan that `is_new` to its editor goes in this browser's list even if it's already stored. The response to that
+    earlier save was lost, perhaps with the only copy of the token that it was listed under.
+    """
     require_instructor()
     instructor = service.identify_instructor()
     with get_database().transaction(write=True) as connection:
         connection.checkpoint_on_commit()
-        return saved_plans.save(connection, plan, instructor, service.now())
+        version = saved_plans.save(connection, plan, instructor, service.now())
+        if is_new:
+            saved_plans.assign(connection, plan.id, instructor)
+        return version
 
 
 def delete(plan_id: str, version: int) -> None:

@@ -120,12 +120,6 @@ def hold_at_version(connection: Connection, room_id: str, version: int) -> bool:
     return bool(connection.execute("SELECT 1 FROM rooms WHERE id = ? AND version = ?", (room_id, version)).fetchone())
 
 
-def has_rooms(connection: Connection, instructor_hash: str) -> bool:
-    """Return whether an instructor has any class, running or past."""
-    query = "SELECT 1 FROM rooms WHERE instructor_hash = ? LIMIT 1"
-    return connection.execute(query, (instructor_hash,)).fetchone() is not None
-
-
 def list_running(connection: Connection, instructor_hash: str | None, now: int) -> list[Room]:
     """Return the running classes of one instructor, or of all instructors for None, most recently moved first."""
     owned, owner = _filter_by_instructor(instructor_hash)

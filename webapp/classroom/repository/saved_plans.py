@@ -64,6 +64,11 @@ def save(connection: Connection, plan: SavedPlan, instructor_hash: str, now: int
     return plan.version + 1
 
 
+def assign(connection: Connection, plan_id: str, instructor_hash: str) -> None:
+    """Put a plan in this instructor's list."""
+    connection.execute("UPDATE saved_plans SET instructor_hash = ? WHERE id = ?", (instructor_hash, plan_id))
+
+
 def delete(connection: Connection, plan_id: str, version: int) -> None:
     """Delete a plan. Its classes go on, each with its own copy. Raises StalePlanError if it's past `version`."""
     connection.lock(f"plan:{plan_id}")
