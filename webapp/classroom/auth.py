@@ -46,6 +46,7 @@ PLANS_LIFETIME_S = 400 * 24 * 3600  # The longest that browsers keep a cookie, s
 MIN_KEY_LENGTH = 16
 KEY_ADVICE = f"set QUEUE_LAB_INSTRUCTOR_KEY to a new random string of at least {MIN_KEY_LENGTH} characters and restart"
 LINK_TOKEN_BYTES = 16
+TEACHING_BLUEPRINTS = ("account", "instructor", "plans")
 UNUSED_ROOM_S = 3600  # The passes of a room that nobody has read for this long no longer count.
 
 # What it takes to check a pass without the database: for each room ID, the invite and when this process last read it.
@@ -194,13 +195,13 @@ def issue_pass(room: Room, student: str | None = None) -> None:
 
 def identify_member() -> str:
     """Return a name for the joined student or the instructor who sent this request, or "" for anyone else."""
-    if request.blueprint not in ("student", "instructor", "plans"):
+    if request.blueprint not in ("student", *TEACHING_BLUEPRINTS):
         return ""  # Other responses may be shared between viewers, so they never read a cookie.
     class_pass = read_cookie(PASS_COOKIE)
     room_id = (request.view_args or {}).get("room_id", "")
     if class_pass and _is_valid_pass(class_pass, room_id):
         return class_pass
-    if request.blueprint in ("instructor", "plans") and may_teach():
+    if request.blueprint in TEACHING_BLUEPRINTS and may_teach():
         return "instructor"
     return ""
 

@@ -132,7 +132,9 @@ def test_a_class_does_not_wait_behind_strangers_at_its_address_or_count_toward_t
     assert len(set(lines) - strangers_lines) == 2
 
 
-@pytest.mark.parametrize("path", ["/teach", "/teach/plans/30-minutes/present", "/teach/{room_id}/speaker"])
+@pytest.mark.parametrize(
+    "path", ["/teach", "/teach/plans/30-minutes/present", "/teach/{room_id}/speaker", "/teach/sign-out"]
+)
 def test_a_stranger_does_not_get_the_instructors_priority_on_a_teaching_page(classroom, client, path):
     def identify(browser):
         with browser:  # This keeps the request's context open.
