@@ -109,7 +109,13 @@ def test_a_class_that_nobody_ends_becomes_a_report_that_teach_lists_until_it_is_
         page.wait_for_url("**/report")
         database.execute("UPDATE rooms SET expires_at = ? WHERE moved_at = ?", (moved_at + 2 * DAY_S, moved_at))
 
+    page.goto("/teach/plans/new")
+    page.locator("#plan").fill("# A draft, whose date is on the same page")
+    page.on("dialog", lambda dialog: dialog.accept())
+    page.add_init_script("addEventListener('DOMContentLoaded', () => (window.firstText = document.body.innerText))")
     page.get_by_role("main").get_by_role("link", name="Teach").click()
+    page.wait_for_url("**/teach")
+    assert "Edited " in page.evaluate("firstText")
     expect(page.locator("#past-classes")).to_contain_text("Ended 15 Nov 2023, 23:13")
     expect(page.locator("#past-classes")).to_contain_text("Kept until 19 Dec 2024")
     assert violations(page) == []
