@@ -124,7 +124,7 @@ def test_ending_keeps_every_promise(ending):
         (UNSAVED | WAS_PAID, "unsaved", True, "receipt for order 2, which had been deleted"),
         (UNPAID | WAS_PAID, "unsaved", True, "receipt for order 2, which was no longer marked as paid"),
         ({"receipts": {("2", "bola@example.com"): 1}}, "receipt", True, 'went to "bola@example.com" instead of'),
-        ({"second": UNDELIVERABLE, "receipts": {("2", EMAIL): 1}}, "dead", True, "goes to another address"),
+        ({"second": UNDELIVERABLE, "receipts": {("2", EMAIL): 1}}, "dead", True, "is misaddressed"),
         ({"second": UNDELIVERABLE}, "dead", False, "no dead letter"),
         ({"second": UNDELIVERABLE, "dead": [{"order_id": 1}]}, "dead", False, "no dead letter"),
         ({"second": UNDELIVERABLE, "dead": [{"order_id": 2}, {"order_id": 1}]}, "drains", False, "a healthy job"),
