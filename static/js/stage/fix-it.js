@@ -1,44 +1,58 @@
+// @ts-check
 // "Fix it" without page loads. An edit keeps the focus on its button and is announced, and a check plays its run.
 
 import { announce } from "../lib/announcer.js";
-import { go, isInView, isPlaying, LAST_FRAME_MS, revealRun, sideBySide, stage, urlOf, withPace } from "./navigation.js";
-import { lastControl, press } from "./presses.js";
+import { press } from "./input.js";
+import { go, LAST_FRAME_MS } from "./navigation.js";
+import {
+  feedbackOf,
+  find,
+  isInView,
+  isPlaying,
+  listen,
+  opensElsewhere,
+  sceneOf,
+  sideBySide,
+  stage,
+  urlOf,
+  withPace,
+} from "./page.js";
 import { repeatIfOffScreen, reportFromScene } from "./results.js";
+import * as rules from "./scene-rules.js";
+import "./scenes.js"; // Its listener for "stage:change" must come first, because it moves the stage between scenes.
+import { dispatch, getState, perform } from "./state.js";
+import { focusOn, reveal, revealRun } from "./viewport.js";
 
-const puzzle = document.querySelector(".puzzle");
-const scene = puzzle.closest(".scene");
+const puzzle = find(".puzzle");
+const scene = sceneOf(puzzle);
 
-function revealVerdict() {
-  puzzle.parentElement.querySelector(".goal-feedback").scrollIntoView({ block: "nearest" });
-}
+const revealPuzzleVerdict = () => reveal(find(".goal-feedback", puzzle.parentElement));
 
-function revealCode() {
-  puzzle.scrollIntoView({ block: "nearest" });
-  revealVerdict();
-}
-
-// A narrow screen has no room for both the code and its run. It shows the run, and then returns to the code, unless
-// the learner has done something else in the meantime. In that case, a message gives the verdict.
-let owesVerdict = false;
-
-document.addEventListener("stage:change", () => {
-  const verdict = scene.querySelector(".goal-feedback p");
-  if (!verdict) owesVerdict = false; // The learner is already editing the code.
-  if (!owesVerdict) return;
-  if (!scene.contains(stage())) {
-    owesVerdict = false;
-    reportFromScene(scene, verdict);
-    return;
-  }
-  if (isPlaying()) return;
-  setTimeout(() => {
-    if (!owesVerdict || isPlaying()) return;
-    owesVerdict = false;
-    if (puzzle.contains(lastControl()) && isInView(stage())) revealCode();
-    else repeatIfOffScreen(scene, verdict);
-  }, LAST_FRAME_MS);
+perform({
+  revealRun,
+  revealPuzzleVerdict,
+  revealCode() {
+    reveal(puzzle);
+    revealPuzzleVerdict();
+  },
+  /** @param {HTMLElement} verdict */
+  pauseOnLastFrame(verdict) {
+    setTimeout(() => {
+      const isWatching = puzzle.contains(getState().lastClick?.control) && isInView(stage());
+      dispatch(rules.endPuzzlePause, { verdict, isWatching, isPlaying: isPlaying() });
+    }, LAST_FRAME_MS);
+  },
+  /** @param {HTMLElement} verdict */
+  repeatPuzzleVerdict: (verdict) => repeatIfOffScreen(scene, verdict),
+  /** @param {HTMLElement} verdict */
+  reportPuzzleVerdict: (verdict) => reportFromScene(scene, verdict),
 });
 
+listen(document, "stage:change", () => {
+  dispatch(rules.afterPuzzleChange, { scene, verdict: feedbackOf(scene), isPlaying: isPlaying() });
+});
+
+/** @param {HTMLElement} link */
 async function follow(link) {
   if (link.ariaDisabled) return;
   const { id } = link;
@@ -47,26 +61,20 @@ async function follow(link) {
   const hadFocus = link === document.activeElement;
   await go(withPace(plays ?? urlOf(link)), { quiet: !plays, source: link });
   // The update may have replaced the link. Don't take the focus back from a reader who has moved on.
-  if (hadFocus && document.activeElement === document.body) document.getElementById(id)?.focus();
+  if (hadFocus && document.activeElement === document.body) focusOn(document.getElementById(id), { scroll: true });
   if (plays) {
-    if (lastControl()?.id !== id) {
-      owesVerdict = !sideBySide.matches; // The learner moved on while this loaded, and still needs the verdict.
-      return;
-    }
-    owesVerdict = !sideBySide.matches && isPlaying();
-    if (owesVerdict) revealRun();
-    else if (isCheck) revealCode();
-    else revealVerdict();
-    return;
+    const isLatestInput = getState().lastClick?.control.id === id;
+    dispatch(rules.playPuzzle, { isCheck, isLatestInput, isPlaying: isPlaying(), isSideBySide: sideBySide.matches });
+  } else {
+    const line = document.getElementById(edits) ?? document.getElementById(`${edits}-spare`);
+    announce(line?.dataset.position ?? "");
   }
-  const line = document.getElementById(edits) ?? document.getElementById(`${edits}-spare`);
-  announce(line?.dataset.position ?? "");
 }
 
-puzzle.addEventListener("click", (event) => {
+listen(puzzle, "click", (event) => {
   const link = event.target.closest("a");
-  if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return;
+  if (!link || opensElsewhere(event)) return;
   event.preventDefault();
-  event.stopPropagation(); // main.js would follow the link too
+  event.stopPropagation(); // input.js would follow the link too
   press(link, follow);
 });

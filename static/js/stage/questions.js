@@ -1,98 +1,124 @@
+// @ts-check
 // A scene's question. An answer plays the run, and the verdict appears once that run has stopped.
 
 import { announce } from "../lib/announcer.js";
-import { revealNewestLogRows } from "../lib/step-log.js";
-import { currentScene, slot, textOf, wantedScene } from "./current-scene.js";
-import { holdPlace, scrollToRun } from "./hold-still.js";
-import { go, isInView, isPlaying, LAST_FRAME_MS, sideBySide, withPace } from "./navigation.js";
-import { lastControl } from "./presses.js";
+import { go, LAST_FRAME_MS } from "./navigation.js";
+import {
+  currentScene,
+  find,
+  isInView,
+  isPlaying,
+  listen,
+  sceneOf,
+  sideBySide,
+  slot,
+  textOf,
+  topOf,
+  withPace,
+} from "./page.js";
 import { repeatIfOffScreen, reportFromScene } from "./results.js";
-import { resumeContinue } from "./scrolling.js";
+import { playAnswer } from "./scene-rules.js";
+import { dispatch, getState, perform } from "./state.js";
+import { center, focusOn, glideTo, holdPlace, reveal, revealNewestLogRows } from "./viewport.js";
 
-/** The elements that stand in for questions' verdicts while the runs that answer them are playing. */
-const waiting = new Set();
+const currentQuestion = () => find(".question", currentScene());
 
-/** Bring the current scene's question into view, scrolling as little as possible so that the next scene stays out. */
-export function revealQuestion() {
-  const question = currentScene().querySelector(".question");
-  question.scrollIntoView({ block: "nearest" });
-  return question;
+/**
+ * Return whether the learner has done nothing else since they answered a scene's question, or skipped to its answer.
+ * @param {HTMLElement} scene
+ */
+function hasJustAnswered(scene) {
+  const { wantedScene, lastClick } = getState();
+  return scene === wantedScene && Boolean(lastClick?.control.closest(".options, .waiting"));
 }
 
-document.addEventListener("click", (event) => {
+listen(document, "click", (event) => {
   if (!event.target.closest("a[data-question]")) return;
   event.preventDefault();
   revealNewestLogRows();
-  revealQuestion().focus({ preventScroll: true });
+  reveal(currentQuestion());
+  focusOn(currentQuestion());
 });
 
 // Opening the explanation skips the question on the stage too.
-document.addEventListener("click", ({ target }) => {
+listen(document, "click", ({ target }) => {
   const summary = target.closest("details:not([open]) > [data-skips-to]");
-  if (summary) go(withPace(summary.dataset.skipsTo), { source: summary });
+  if (summary) go(withPace(summary.getAttribute("data-skips-to")), { source: summary });
 });
-
-/** Return whether the learner has done nothing else since they answered a scene's question, or skipped to its answer. */
-const hasJustAnswered = (scene) => scene === wantedScene && Boolean(lastControl()?.closest(".options, .waiting"));
 
 let restoreAfterAnswer = () => {};
 
 // The server's response replaces the question, which a reader on a slow network may have left by then.
-document.addEventListener("htmx:before:swap", ({ target }) => {
-  const scene = target.closest(".question")?.closest(".scene");
-  if (scene) restoreAfterAnswer = hasJustAnswered(scene) ? () => {} : holdPlace();
+listen(document, "htmx:before:swap", ({ target }) => {
+  const scene = target.closest(".question") && sceneOf(target);
+  if (scene) restoreAfterAnswer = hasJustAnswered(scene) ? () => {} : holdPlace(getState());
 });
 
-document.addEventListener("htmx:after:swap", async () => {
-  const answer = document.querySelector(".question [data-plays]");
-  if (!answer) return;
+listen(document, "htmx:after:swap", async () => {
+  const element = find(".question [data-plays]"); // This stands in for the verdict while the run plays.
+  if (!element) return;
   restoreAfterAnswer();
-  const scene = answer.closest(".scene");
-  const url = withPace(answer.dataset.plays);
-  delete answer.dataset.plays;
+  const scene = sceneOf(element);
+  const url = withPace(element.dataset.plays);
+  delete element.dataset.plays;
   // On a slow network, the reader may have moved on since they answered.
-  if (scene === wantedScene) {
-    answer.focus({ preventScroll: true });
-    await go(url, { source: answer });
+  if (scene === getState().wantedScene) {
+    focusOn(element);
+    await go(url, { source: element });
   }
-  if (!sideBySide.matches && hasJustAnswered(scene) && scene === currentScene()) scrollToRun();
-  waiting.add(answer);
-  markAnswersUnlessPlaying();
+  dispatch(playAnswer, {
+    answer: { element, scene },
+    isLatestInput: hasJustAnswered(scene),
+    isPlaying: isPlaying(),
+    isSideBySide: sideBySide.matches,
+  });
 });
 
-/** Show each verdict that is waiting, unless its own run is still playing. */
-export function markAnswersUnlessPlaying() {
-  for (const answer of waiting) {
-    if (!isPlaying() || !currentScene().contains(answer)) markAnswer(answer);
-  }
-}
-
-function markAnswer(answer) {
-  const scene = answer.closest(".scene");
-  const verdict = answer.closest(".question").querySelector(".verdict");
-  const feedback = verdict.querySelector(".feedback");
-  const hadFocus = answer.contains(document.activeElement);
-  const restorePlace = holdPlace();
-  waiting.delete(answer);
+/**
+ * Replace an answer with its verdict.
+ * @param {HTMLElement} answer
+ */
+function uncoverVerdict(answer) {
+  const verdict = find(".verdict", answer.closest(".question"));
+  const restorePlace = holdPlace(getState());
   answer.remove();
   verdict.hidden = false;
   restorePlace();
-  if (scene !== wantedScene) {
+  return { scene: sceneOf(verdict), verdict, feedback: find(".feedback", verdict) };
+}
+
+/** If Continue has just led to a scene, scroll to it again, because the text above that scene has grown. */
+function resumeContinue() {
+  const { wantedScene, lastClick } = getState();
+  if (topOf(wantedScene) < 0) return; // The reader has gone further with the scrollbar, which `lastClick` can't see.
+  const previous = wantedScene.previousElementSibling;
+  if (previous?.querySelector(".continue")?.contains(lastClick?.control)) glideTo(wantedScene);
+}
+
+perform({
+  openExplanation: () => find(".question details", currentScene())?.setAttribute("open", ""),
+  revealQuestion: () => reveal(currentQuestion()),
+  /** @param {HTMLElement} answer */
+  reportVerdict(answer) {
+    const { scene, feedback } = uncoverVerdict(answer);
     resumeContinue();
     reportFromScene(scene, feedback);
-    return;
-  }
-
-  // Focus the whole verdict, because the Orca screen reader would read only one line of a focused paragraph.
-  if (hadFocus) verdict.focus({ preventScroll: true });
-  announce(feedback.textContent);
-  if (sideBySide.matches) {
-    if (isInView(textOf(scene))) verdict.scrollIntoView({ block: "nearest" });
-    repeatIfOffScreen(scene, feedback);
-  } else {
-    setTimeout(() => {
-      if (hasJustAnswered(scene) && isInView(slot)) feedback.scrollIntoView({ block: "center" });
-      else repeatIfOffScreen(scene, feedback);
-    }, LAST_FRAME_MS);
-  }
-}
+  },
+  /** @param {HTMLElement} answer */
+  giveVerdict(answer) {
+    const hadFocus = answer.contains(document.activeElement);
+    const { scene, verdict, feedback } = uncoverVerdict(answer);
+    // Focus the whole verdict, because the Orca screen reader would read only one line of a focused paragraph.
+    if (hadFocus) focusOn(verdict);
+    announce(feedback.textContent);
+    if (sideBySide.matches) {
+      if (isInView(textOf(scene))) reveal(verdict);
+      repeatIfOffScreen(scene, feedback);
+    } else {
+      setTimeout(() => {
+        if (hasJustAnswered(scene) && isInView(slot)) center(feedback);
+        else repeatIfOffScreen(scene, feedback);
+      }, LAST_FRAME_MS);
+    }
+  },
+});

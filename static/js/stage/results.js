@@ -1,7 +1,7 @@
 // A result that the learner can't see is repeated in a status message, so that the page needn't scroll to it.
 
 import { showStatus } from "../lib/status.js";
-import { sideBySide, topOf, visibleTop } from "./navigation.js";
+import { sideBySide, topOf, visibleTop } from "./page.js";
 
 const FIRST_LINE_PX = 32; // The first line says whether the learner was right.
 

@@ -2,6 +2,8 @@
 // htmx's morph keeps what is in a field unless its markup changes. That is enough for a stream, which never changes the
 // form, but after any other update the fields have to be filled in again.
 
+import { rewindPanel } from "./viewport.js";
+
 /** Controls that stay within the run on the stage. After any other control, the form shows the run that arrives. */
 const KEEPS_EDITS = ".playback, #tab-settings";
 
@@ -31,7 +33,7 @@ export function rememberEdits(baseline) {
     const isNewForm = form.action !== action;
     if (isNewForm) {
       edits.clear();
-      form.closest(".panel")?.scrollTo(0, 0); // All the tabs share one panel, and so its scroll position.
+      rewindPanel(); // All the tabs share one panel, and so its scroll position.
     }
     for (const field of fields()) fill(field, edits.get(field.name));
   };

@@ -1,0 +1,33 @@
+// @ts-check
+// The only part of the stage that reads or writes the browser's history. rules.js decides what gets an entry.
+
+import { isInteractive, textLinks } from "./page.js";
+import { traverse } from "./rules.js";
+import { dispatch, perform } from "./state.js";
+
+/** Return the link in the text that the reader followed from the current entry, if any. */
+export const linkOfEntry = () => textLinks()[history.state?.linkIndex];
+
+perform({
+  /** @param {URL} url */
+  pushEntry(url) {
+    history.replaceState(null, ""); // Forget the entry's link, so that Back returns to the entry's run instead.
+    history.pushState(null, "", url);
+  },
+  /** @param {URL} url */
+  replaceEntry: (url) => history.replaceState(history.state, "", url),
+  /** @param {URL} url */
+  restoreUrl: (url) => history.replaceState(history.state, "", url.pathname + url.search + location.hash),
+  /** @param {HTMLElement} link */
+  addEntryAfterLink(link) {
+    // The entry stores the link's index, because a reload or an answer replaces the link itself.
+    history.replaceState({ linkIndex: textLinks().indexOf(link) }, "");
+    history.pushState(null, "");
+  },
+  goBack: () => history.back(),
+});
+
+addEventListener("popstate", () => {
+  const hasLink = history.state?.linkIndex !== undefined;
+  dispatch(traverse, { url: new URL(location.href), hasLink, isInteractive: !hasLink && isInteractive() });
+});

@@ -1,0 +1,171 @@
+// @ts-check
+// The only part of the stage that scrolls or moves the focus. Its callers decide when, and it decides how far.
+
+import {
+  bottomOf,
+  currentScene,
+  find,
+  findAll,
+  isInView,
+  scenes,
+  sideBySide,
+  slot,
+  stage,
+  textOf,
+  topOf,
+} from "./page.js";
+
+export { revealNewestLogRows } from "../lib/step-log.js";
+
+/** @import { State } from "./state.js" */
+
+const PAGE_SCROLL = 0.8; // how far Page Down moves, as a fraction of the window's height
+
+/**
+ * Scroll just enough to show an element.
+ * @param {?Element} element
+ */
+export const reveal = (element) => element?.scrollIntoView({ block: "nearest" });
+/** @param {Element} element */
+export const center = (element) => element.scrollIntoView({ block: "center" });
+/** @param {Element} element */
+export const alignTop = (element) => element.scrollIntoView();
+/** @param {1 | -1} direction */
+export const scrollByPage = (direction) => scrollBy(0, direction * innerHeight * PAGE_SCROLL);
+/** @type {(element: ?HTMLElement, options?: { scroll?: boolean }) => void} */
+export const focusOn = (element, { scroll = false } = {}) => element?.focus({ preventScroll: !scroll });
+
+// The stage
+
+/** Scroll just enough to show the caption and the diagram, or the caption first if the window is too short for both. */
+export function revealRun() {
+  reveal(find(".diagram", stage()));
+  reveal(find(".caption-row", stage()));
+}
+
+export const revealTabs = () => reveal(find(".stage-tabs", stage()));
+export const rewindPanel = () => find("#panel")?.scrollTo(0, 0);
+
+/** Scroll the open tab, but not the page, so that its current line is visible. */
+export function revealCurrentLine() {
+  const panel = find("#panel");
+  const line = panel && find(".current", panel);
+  if (!line) return;
+  const top = topOf(line) - topOf(panel);
+  if (top < 0 || top + line.offsetHeight > panel.clientHeight) panel.scrollTop += top - panel.clientHeight / 2;
+}
+
+/**
+ * This stands in for checkVisibility(), which needs Safari 17.4.
+ * @param {Element} element
+ */
+const isVisible = (element) =>
+  element.getClientRects().length && !element.closest("details:not([open]) > :not(summary)");
+
+/** Return a function that moves the focus to the nearest control if an update has removed the focused one. */
+export function holdFocus() {
+  const focused = /** @type {HTMLElement} */ (document.activeElement);
+  if (!stage().contains(focused)) return () => {};
+  const label = focused.getAttribute("aria-label");
+  const { owner } = focused.dataset; // Only a button in the diagram has this. It's the ID of the button's box.
+  const menuButton = focused.closest(".menu")?.querySelector("summary");
+  return () => {
+    if (!owner && document.activeElement !== document.body && isVisible(document.activeElement)) return;
+    const buttons = findAll(".diagram a.action", stage()).filter(isVisible);
+    const candidates = [
+      buttons.find((button) => button.getAttribute("aria-label") === label),
+      buttons.find((button) => button.dataset.owner === owner),
+      menuButton?.isConnected ? menuButton : null,
+      buttons.find((button) => button.matches(".primary")),
+      buttons[0],
+      find("#action-1"),
+      find("#play"),
+    ];
+    focusOn(candidates.find(Boolean));
+  };
+}
+
+// A chapter
+
+/** Return the code that the learner acts on, if the scene has any and it's above the stage. */
+const codeAboveStage = () => (sideBySide.matches ? null : find("[data-keep-in-view]", currentScene()));
+
+/** Scroll to the run that the learner has asked to watch. Code above it stays on the screen as far as there is room. */
+export function scrollToRun() {
+  alignTop(codeAboveStage() ?? slot);
+  revealRun();
+}
+
+/** @param {HTMLElement} scene */
+export function scrollToPlace(scene) {
+  if (scene === scenes[0]) scrollTo(0, 0);
+  else alignTop(scene);
+}
+
+export function scrollToCurrentScene() {
+  if (sideBySide.matches && currentScene() === scenes[0]) scrollTo(0, 0);
+  else alignTop(codeAboveStage() ?? slot);
+  revealFeedback();
+}
+
+/** @param {Element} passage */
+export function glideTo(passage) {
+  passage.scrollIntoView({ behavior: matchMedia("(prefers-reduced-motion)").matches ? "auto" : "smooth" });
+}
+
+/** Scroll just enough to show the whole response to an attempt, which a long listing can push off the screen. */
+export function revealFeedback() {
+  const feedback = find(".goal-feedback:has(p)", currentScene());
+  if (!feedback) return;
+  if (sideBySide.matches || find(".puzzle", currentScene())) {
+    reveal(feedback);
+  } else if (isInView(slot)) {
+    // The next attempt starts from the code above the feedback, or else from the controls below the run.
+    alignTop(codeAboveStage() ?? feedback);
+    revealRun();
+  }
+}
+
+/**
+ * Return a function that measures the place to hold still, if there is one. On a narrow screen, that's where the
+ * learner last acted, while it's in view. Otherwise, it's the start of whatever follows the scenes that they've passed.
+ * @param {State} state
+ */
+function choosePlace({ touched: { scene, isOnPicture }, wantedScene }) {
+  /** @param {HTMLElement} one */
+  function isPassed(one) {
+    if (sideBySide.matches && scenes.indexOf(one) < scenes.indexOf(wantedScene)) return true;
+    return topOf(textOf(one)) < 0 && !isInView(textOf(one));
+  }
+
+  if (sideBySide.matches || !isInView(scene)) {
+    const passed = scenes.findLast(isPassed);
+    return passed ? () => bottomOf(passed) : null;
+  }
+  if (!isOnPicture && !isPassed(scene)) return () => topOf(scene);
+  return () => {
+    const picture = scene === currentScene() ? slot : find(".still", scene);
+    return bottomOf(find(".diagram", picture)); // Controls are right below the diagram.
+  };
+}
+
+/**
+ * Return a function that scrolls the learner's place back to where it is now.
+ *
+ * On a narrow screen, the stage is part of the page. It leaves one scene, replaces another's still frame and gets
+ * feedback above it, and all of that would move the controls under the learner's finger. On any screen, a
+ * late result makes its scene taller, which would move the text after it. Safari has no scroll anchoring to undo that.
+ * @param {State} state
+ */
+export function holdPlace(state) {
+  const measure = choosePlace(state);
+  if (!measure) return () => {};
+  const before = measure();
+  const scrolledBefore = scrollY;
+  return () => {
+    const shift = Math.round(measure() - before);
+    // If the layout is the same, the shift comes from the learner's own scrolling.
+    const hasOnlyScrolled = Math.abs(shift + scrollY - scrolledBefore) <= 1;
+    if (shift && !hasOnlyScrolled) scrollBy(0, shift);
+  };
+}
