@@ -1,10 +1,10 @@
 // Plays the crash in the start page's demo, instead of loading a page with its result.
 
-import { go } from "../stage/navigation.js";
+import { go, showPressed } from "../stage/navigation.js";
 
 document.getElementById("crash").addEventListener("click", (event) => {
   if (event.ctrlKey || event.metaKey || event.shiftKey) return;
   event.preventDefault();
   document.getElementById("demo").scrollIntoView({ block: "nearest" });
-  go(event.currentTarget.dataset.plays);
+  showPressed(event.currentTarget, go(event.currentTarget.dataset.plays));
 });

@@ -4,7 +4,7 @@
 
 import { readShortcut } from "../lib/shortcuts.js";
 import { showStatus } from "../lib/status.js";
-import { go } from "./navigation.js";
+import { go, showPressed } from "./navigation.js";
 import { find, findAll, isInView, isPlaying, listen, opensElsewhere, sideBySide, stage, topOf, urlOf } from "./page.js";
 import * as rules from "./rules.js";
 import { hasEdits, settingsForm } from "./settings.js";
@@ -44,7 +44,7 @@ export function press(link, follow) {
 
 perform({
   /** @param {LinkPress} press */
-  async follow({ link, name, wasSelected, scope, follow }) {
+  follow({ link, name, wasSelected, scope, follow }) {
     link.classList.remove("pressed");
     const links = [link, ...findAll("a", scope)];
     const live = links.filter((one) => one.isConnected && one.matches("[href]:not(.current > .still a)"));
@@ -52,9 +52,7 @@ perform({
     if (!found) return;
     // An earlier press has already made this choice. Making it again would restart its run, or close its tab.
     if (found.hasAttribute("aria-current") && !wasSelected) return;
-    found.classList.add("pressed");
-    await follow(found);
-    found.classList.remove("pressed");
+    showPressed(found, follow(found));
   },
 });
 
@@ -82,6 +80,9 @@ listen(window, "mousedown", (event) => {
 listen(window, "keydown wheel pointercancel", () => dispatch(rules.noteInput, null), { capture: true, passive: true });
 
 // Links and forms
+
+/** On Compare, Settings loads a new page. Back can bring this one out of the browser's cache. */
+const pageReturns = () => new Promise((resolve) => addEventListener("pageshow", resolve, { once: true }));
 
 /**
  * Follow a link in place, and scroll to what it changes, which in a small window may be off the screen.
@@ -127,6 +128,8 @@ listen(document, "click", (event) => {
     press(link, followClick);
   } else if ("atStep" in link.dataset) {
     link.href = urlOf(link).href;
+  } else if (link.matches(".comparison .settings a")) {
+    showPressed(link, pageReturns());
   }
 });
 
@@ -165,14 +168,18 @@ async function playEdits(link) {
     await submit(url, form);
   } else {
     location.assign(url);
+    await pageReturns();
   }
 }
 
 listen(document, "submit", (event) => {
   const form = event.target.closest("form");
-  if (!("stage" in form.dataset)) return;
-  event.preventDefault();
-  submit(urlOfForm(form), form);
+  if ("stage" in form.dataset) {
+    event.preventDefault();
+    showPressed(event.submitter, submit(urlOfForm(form), form));
+  } else if (form.matches(".comparison .settings")) {
+    showPressed(event.submitter, pageReturns());
+  }
 });
 
 listen(document, "input", ({ target }) => {

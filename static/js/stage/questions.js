@@ -2,7 +2,7 @@
 // A scene's question. An answer plays the run, and the verdict appears once that run has stopped.
 
 import { announce } from "../lib/announcer.js";
-import { go, LAST_FRAME_MS } from "./navigation.js";
+import { go, LAST_FRAME_MS, showPressed } from "./navigation.js";
 import {
   currentScene,
   find,
@@ -44,6 +44,18 @@ listen(document, "click", (event) => {
 listen(document, "click", ({ target }) => {
   const summary = target.closest("details:not([open]) > [data-skips-to]");
   if (summary) go(withPace(summary.getAttribute("data-skips-to")), { source: summary });
+});
+
+// htmx sends the answer. A successful response replaces the form, so only a failure needs to release the button.
+listen(document, "htmx:before:request", ({ target: form, detail: { ctx } }) => {
+  if (!form.matches?.(".question form")) return;
+  const ended = new Promise((resolve) => form.addEventListener("htmx:finally:request", resolve, { once: true }));
+  showPressed(ctx.sourceEvent.submitter, ended);
+});
+
+// The first answer counts. Stopping the click also keeps a second one from everything that listens for "submit".
+listen(document, "click", (event) => {
+  if (event.target.closest(".question form:has(.pressed)")) event.preventDefault();
 });
 
 let restoreAfterAnswer = () => {};

@@ -154,3 +154,14 @@ def test_a_step_brings_the_log_back_to_its_newest_row(open_page):
 
     expect(page.locator("#step-number")).to_have_text("13")
     expect_newest_log_row(page)
+
+
+def test_run_is_dimmed_until_its_run_arrives_even_after_a_second_click(open_page):
+    page = open_page("/playground?jobs=1")
+    run = page.locator("#run")
+    with delayed_network(page):
+        run.click()
+        run.click()
+        expect(run).to_have_css("opacity", "0.55")
+
+    expect(run).to_have_css("opacity", "1")
