@@ -1,10 +1,15 @@
 // @ts-check
-// The rules of every stage: which request wins, when a press counts, and what gets a history entry.
+// The rules of every stage: which request wins, when a press counts, when a stream is lost, and what gets a history entry.
 // A rule takes the state and the facts of an event, and returns an Update (see state.js). It never uses the DOM.
 
 import { isSameUrl } from "./request.js";
 
-/** @import { Box, Press, State, Update } from "./state.js" */
+/** @import { Box, Press, State, Stream, Update } from "./state.js" */
+
+// A dropped Wi-Fi connection raises no error. The server sends something every second, so this much silence means that
+// it's gone.
+const SILENCE_MS = 5_000;
+const MAX_SILENCE_MS = 60_000;
 
 /**
  * Return a key that changes whenever the browser's history should get a new entry. That happens for another scenario,
@@ -119,6 +124,46 @@ export function isSecondClick({ lastClick }, { detail, clientX, clientY }) {
  * @type {(state: State) => Update}
  */
 export const clickAgain = (state) => (state.lastClick.repeat ? followWhenLoaded(state, state.lastClick.repeat) : {});
+
+// Streams
+
+/**
+ * The wait doubles with each silence, because the server may only be busy, or a large step may still be on its way.
+ * @type {(stream: Stream) => Update}
+ */
+function watch(stream) {
+  return { stream, effects: [["watchStream", Math.min(SILENCE_MS * 2 ** stream.silences, MAX_SILENCE_MS)]] };
+}
+
+/** @type {(state: State, element: HTMLElement) => Update} */
+export function requestStream({ stream }, element) {
+  return watch(element === stream?.element ? stream : { element, connection: null, silences: 0 });
+}
+
+/**
+ * The stream has connected, or has sent a heartbeat or a step.
+ * @type {(state: State, facts: { connection: object, isStep: boolean }) => Update}
+ */
+export function hearStream({ stream }, { connection, isStep }) {
+  return watch({ ...stream, connection, silences: isStep ? 0 : stream.silences });
+}
+
+/** @type {(state: State, facts: { isPlaying: boolean, isHidden: boolean }) => Update} */
+export function noteSilence({ stream }, { isPlaying, isHidden }) {
+  if (!isPlaying) return { stream: null };
+  if (isHidden) return watch(stream); // htmx closes a hidden tab's stream until the tab is shown.
+  const { effects, ...watched } = watch({ ...stream, silences: stream.silences + 1 });
+  return {
+    ...watched,
+    effects: [...effects, ["reportLostStream"], stream.connection ? ["reconnect"] : ["requestAgain"]],
+  };
+}
+
+/**
+ * A tab that is shown again needs time to reconnect.
+ * @type {(state: State) => Update}
+ */
+export const showTab = ({ stream }) => (stream ? watch(stream) : {});
 
 // Changes and history
 

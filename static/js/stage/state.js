@@ -27,6 +27,9 @@ const INITIAL = {
   /** Whether the run is playing or paused, as opposed to not started, finished or stopped at a question. */
   isInProgress: false,
 
+  /** @type {?Stream} The stream that was opened last. */
+  stream: null,
+
   // A chapter's scenes. On other pages, `scene` stays null.
   /** @type {?HTMLElement} The scene that has the stage. It changes only when the new scene's run has arrived. */
   scene: null,
@@ -64,6 +67,11 @@ const INITIAL = {
  * @typedef {{ x: number, y: number, atMs: number }} Tap
  * @typedef {{ element: HTMLElement, scene: HTMLElement }} Answer
  *
+ * @typedef {object} Stream
+ * @property {HTMLElement} element
+ * @property {?object} connection htmx's connection, once the server has answered
+ * @property {number} silences How many times it has gone silent since its last step
+ *
  * @typedef {object} Change
  * @property {?HTMLElement} sourceScene The scene of the control that caused it
  * @property {?HTMLElement} focusedStillScene The scene whose still frame had the focus
@@ -79,14 +87,15 @@ const INITIAL = {
  * @typedef {"send" | "resendIfStalled" | "showBusy" | "load" | "clearPressed" | "showStep"} NavigationEffect
  * @typedef {"pushEntry" | "replaceEntry" | "restoreUrl" | "addEntryAfterLink" | "goBack"} HistoryEffect
  * @typedef {"follow"} InputEffect
+ * @typedef {"watchStream" | "reportLostStream" | "reconnect" | "requestAgain"} StreamEffect
  * @typedef {"loadScene" | "moveStage" | "focusStage" | "restorePlace" | "scrollToScene" | "scrollToRun"
  *   | "scrollToPlace" | "continueTo" | "recede" | "markScene" | "showBackButton" | "returnToLink"} ScenesEffect
  * @typedef {"openExplanation" | "revealQuestion" | "giveVerdict" | "reportVerdict"} QuestionsEffect
  * @typedef {"markGoals" | "updateFeedback" | "finishAttempt"} GoalsEffect
  * @typedef {"revealRun" | "revealCode" | "revealPuzzleVerdict" | "pauseOnLastFrame" | "repeatPuzzleVerdict"
  *   | "reportPuzzleVerdict"} FixItEffect
- * @typedef {"dispatch" | NavigationEffect | HistoryEffect | InputEffect | ScenesEffect | QuestionsEffect | GoalsEffect
- *   | FixItEffect} EffectName
+ * @typedef {"dispatch" | NavigationEffect | HistoryEffect | InputEffect | StreamEffect | ScenesEffect
+ *   | QuestionsEffect | GoalsEffect | FixItEffect} EffectName
  *
  * @typedef {[name: EffectName, ...args: unknown[]] | false} Effect A falsy effect is skipped.
  * @typedef {Partial<State> & { effects?: Effect[] }} Update The fields that change, and what to do then, in order.

@@ -12,7 +12,8 @@ export const BOX = { left: 0, right: 10, top: 0, bottom: 10 };
 const RECORDED = `send resendIfStalled showBusy clearPressed pushEntry replaceEntry restoreUrl addEntryAfterLink goBack
   moveStage focusStage restorePlace scrollToScene scrollToRun scrollToPlace continueTo recede markScene showBackButton
   returnToLink openExplanation revealQuestion giveVerdict reportVerdict markGoals updateFeedback finishAttempt revealRun
-  revealCode revealPuzzleVerdict pauseOnLastFrame repeatPuzzleVerdict reportPuzzleVerdict`.split(/\s+/);
+  revealCode revealPuzzleVerdict pauseOnLastFrame repeatPuzzleVerdict reportPuzzleVerdict
+  watchStream reportLostStream reconnect requestAgain`.split(/\s+/);
 
 /** In a chapter, a URL's path names its scene, as in "/a?step=2". `play` makes a run play, and `ops` is its session. */
 export class Stage {

@@ -126,3 +126,35 @@ test("a run is in progress from Play until it ends or is replaced", () => {
   assert.equal(after(["/a?play=1", inRun], ["/a?step=last", inRun]), false);
   assert.equal(after(["/a?play=1", inRun], ["/b"]), false);
 });
+
+const SILENT = { isPlaying: true, isHidden: false };
+
+test("a silent stream is reported, and is resumed if it had opened or else requested again", () => {
+  const stage = new Stage();
+  stage.dispatch(rules.requestStream, "stream");
+  stage.dispatch(rules.noteSilence, SILENT);
+  stage.dispatch(rules.hearStream, { connection: {}, isStep: false });
+  stage.dispatch(rules.noteSilence, SILENT);
+  const names = stage.effects.map(({ name }) => name).filter((name) => name !== "watchStream");
+  assert.deepEqual(names, ["reportLostStream", "requestAgain", "reportLostStream", "reconnect"]);
+});
+
+test("the wait for a stream doubles with each silence up to a minute, until a step arrives", () => {
+  const stage = new Stage();
+  stage.dispatch(rules.requestStream, "stream");
+  for (let count = 0; count < 5; count++) stage.dispatch(rules.noteSilence, SILENT);
+  stage.dispatch(rules.requestStream, "stream");
+  stage.dispatch(rules.hearStream, { connection: {}, isStep: false });
+  stage.dispatch(rules.hearStream, { connection: {}, isStep: true });
+  const waitsS = stage.did("watchStream").map((waitMs) => waitMs / 1_000);
+  assert.deepEqual(waitsS, [5, 10, 20, 40, 60, 60, 60, 60, 5]);
+});
+
+test("silence means nothing in a hidden tab, or after Pause", () => {
+  const stage = new Stage();
+  stage.dispatch(rules.requestStream, "stream");
+  stage.dispatch(rules.noteSilence, { ...SILENT, isHidden: true });
+  stage.dispatch(rules.noteSilence, { ...SILENT, isPlaying: false });
+  stage.dispatch(rules.showTab);
+  assert.deepEqual([stage.did("watchStream"), stage.did("reportLostStream")], [[5_000, 5_000], []]);
+});

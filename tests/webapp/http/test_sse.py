@@ -47,7 +47,7 @@ def test_events_are_paced_with_heartbeats_and_end_with_done(client, clock):
 
     assert event_ids(response) == [1, 2, 3, 4, 5]
     assert clock.now == 10
-    assert response.text.count("\n: ") == 5
+    assert response.text.split("\n\n").count("event: ping") == 5  # A heartbeat has no ID and no data.
     assert "event: done" in response.text
 
 
