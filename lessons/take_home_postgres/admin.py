@@ -13,7 +13,9 @@ def setup(db: DB, fulfillment: Fulfillment) -> None:
     print(create_tables(db))
     fulfillment.save_subscribers()
     for name, event_types in subscribers.load(db).items():
-        note = "" if name in fulfillment.workers else ", but this code has no handler"
+        handled = handled_types(fulfillment, name)
+        missing = ", ".join(type for type in event_types if type not in handled)
+        note = f", but this code has no handler for {missing}" if missing else ""
         print(f"{name} takes {', '.join(event_types)}{note}")
     for name in list_queues(db):
         report_if_unsubscribed(db, name)
@@ -27,9 +29,13 @@ def rename(db: DB, fulfillment: Fulfillment, old: str, new: str) -> None:
     print(f"Renamed {old} to {new}. Jobs moved: {count}")
 
 
-def remove(db: DB, name: str) -> None:
-    subscribers.remove(db, name)
-    print(f"Removed {name}. Jobs left in its queue: {count_jobs(db, name)}")
+def remove(db: DB, fulfillment: Fulfillment, name: str, event_type: str | None) -> None:
+    what = name if event_type is None else f"{event_type} for {name}"
+    # The next `setup` would otherwise bring it back.
+    if any(event_type in (None, type) for type in handled_types(fulfillment, name)):
+        sys.exit(f"First delete {what} from the code that subscribes it.")
+    subscribers.remove(db, name, event_type)
+    print(f"Removed {what}. Jobs left in its queue: {count_jobs(db, name)}")
 
 
 def list_dead_letters(db: DB) -> None:
@@ -66,6 +72,11 @@ def report_if_unsubscribed(db: DB, name: str) -> None:
             f"The {name} queue has jobs but no subscriber. If the subscriber has a new"
             f" name, run `{subscribers.COMMAND} rename {name} NEW_NAME`."
         )
+
+
+def handled_types(fulfillment: Fulfillment, name: str) -> list[str]:
+    worker = fulfillment.workers.get(name)
+    return list(worker.handlers) if worker else []
 
 
 def count_jobs(db: DB, name: str) -> int:

@@ -104,7 +104,11 @@ def run_relay(url: str, names: list[str], stop: Event) -> None:
 
 def run_worker(url: str, subscriber: str, stop: Event) -> None:
     def run_one_job(fulfillment: Fulfillment) -> bool:
-        return fulfillment.workers[subscriber].run_once()
+        worker = fulfillment.workers[subscriber]
+        # `work` has checked it. If its subscriber was removed since, it must still
+        # finish the jobs that are left, even on a new connection.
+        worker.is_checked = True
+        return worker.run_once()
 
     keep_running(url, f"the {subscriber} worker", run_one_job, stop)
 
@@ -165,6 +169,7 @@ def parse_arguments() -> argparse.Namespace:
 
     command = commands.add_parser("remove", help="stop a subscriber's new jobs")
     command.add_argument("subscriber")
+    command.add_argument("event_type", nargs="?", help="stop only this type")
     return parser.parse_args()
 
 
@@ -184,7 +189,7 @@ def run_command(url: str, args: argparse.Namespace) -> None:
             case "rename":
                 admin.rename(db, make_fulfillment(db), args.old_name, args.new_name)
             case "remove":
-                admin.remove(db, args.subscriber)
+                admin.remove(db, make_fulfillment(db), args.subscriber, args.event_type)
 
 
 def main() -> None:

@@ -72,13 +72,16 @@ def require(db: DB, name: str, event_types: Collection[str]) -> None:
 
 
 def save(db: DB, event_types: Mapping[str, Collection[str]]) -> None:
-    """Add subscribers, or update their event types, by name. This removes none.
+    """Add subscribers and their event types. This removes neither.
 
     Raises SubscriberError if one name is new and another is missing. That may be a
     rename, and with both names in the list, each order would ship twice.
     """
     with transaction(db):
-        saved = _lock_and_load(db)
+        # This lock lets readers carry on. Otherwise, a deploy during a backup would
+        # wait for it to end, and every relay would wait behind the deploy.
+        db.execute("LOCK TABLE subscribers IN EXCLUSIVE MODE")
+        saved = load(db)
         new = [name for name in event_types if name not in saved]
         missing = [name for name in saved if name not in event_types]
         if new and missing:
@@ -93,7 +96,7 @@ def save(db: DB, event_types: Mapping[str, Collection[str]]) -> None:
                 INSERT INTO subscribers (name, event_types) VALUES (%s, %s)
                 ON CONFLICT (name) DO UPDATE SET event_types = excluded.event_types
                 """,
-                (name, list(types)),
+                (name, list(dict.fromkeys([*saved.get(name, []), *types]))),
             )
     # Release the events that were waiting for a subscriber, even if they were parked.
     db.execute(
@@ -123,13 +126,23 @@ def rename(db: DB, old: str, new: str) -> int:
     return moved.rowcount
 
 
-def remove(db: DB, name: str) -> None:
-    """Stop a subscriber's new jobs, and keep those it has. Raises SubscriberError."""
+def remove(db: DB, name: str, event_type: str | None = None) -> None:
+    """Stop a subscriber's new jobs, or those of one type, and keep the jobs it has.
+
+    Raises SubscriberError.
+    """
     with transaction(db):
         saved = _lock_and_load(db)
         if name not in saved:
             raise unknown_name(name, saved)
-        db.execute("DELETE FROM subscribers WHERE name = %s", (name,))
+        if event_type not in (None, *saved[name]):
+            raise SubscriberError(f"{name!r} doesn't take {event_type}.")
+        kept = [type for type in saved[name] if event_type not in (None, type)]
+        if kept:
+            update = "UPDATE subscribers SET event_types = %s WHERE name = %s"
+            db.execute(update, (kept, name))
+        else:
+            db.execute("DELETE FROM subscribers WHERE name = %s", (name,))
 
 
 def unknown_name(name: str, choices: Collection[str]) -> SubscriberError:

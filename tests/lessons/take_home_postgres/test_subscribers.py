@@ -3,11 +3,12 @@
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from threading import Event
 
 import psycopg
 import pytest
 
-from lessons.take_home_postgres import admin, migrations, outbox, shop, subscribers
+from lessons.take_home_postgres import admin, example, migrations, outbox, shop, subscribers
 from lessons.take_home_postgres.subscribers import SubscriberError
 
 ORDER = {"order_id": 1001, "customer_id": 7, "email": "ada@example.com", "total_kobo": 2_042_500}
@@ -93,6 +94,62 @@ def test_setup_removes_no_subscriber_and_says_that_the_code_lacks_one(db, capsys
     admin.setup(db, Version(db, "email"))
 
     assert "warehouse takes order-paid, but this code has no handler" in capsys.readouterr().out
+
+
+def test_setup_from_older_code_stops_no_event_type(db, capsys):
+    new = Version(db, "warehouse")
+    new.subscribe("email", new.handle, ["order-paid", "order-refunded"])
+    new.save_subscribers()
+
+    admin.setup(db, Version(db, "email", "warehouse"))
+    add_event(db, "a", "order-refunded")
+
+    assert new.work() == ["a:email"]
+    assert "but this code has no handler for order-refunded" in capsys.readouterr().out
+
+
+def test_remove_can_stop_one_event_type(db):
+    subscribers.save(db, {"email": ["order-refunded"]})
+    code = Version(db, "email")
+
+    admin.remove(db, code, "email", "order-refunded")
+    admin.remove(db, code, "warehouse", "order-paid")
+    with pytest.raises(SubscriberError, match="doesn't take order-refunded"):
+        admin.remove(db, code, "email", "order-refunded")
+
+    assert subscribers.load(db) == {"email": ["order-paid"]}
+
+
+@pytest.mark.parametrize("event_type", [None, "order-paid"])
+def test_remove_refuses_what_the_next_setup_would_bring_back(db, event_type):
+    with pytest.raises(SystemExit, match="First delete"):
+        admin.remove(db, Version(db, "email", "warehouse"), "email", event_type)
+
+    assert list(subscribers.load(db)) == ["email", "warehouse"]
+
+
+def test_worker_of_a_removed_subscriber_finishes_its_jobs_after_it_reconnects(db, open_db, monkeypatch):
+    subscribers.fan_out(db, "order-paid", ORDER, "a")
+    subscribers.remove(db, "warehouse")
+    stop = Event()
+    monkeypatch.setattr(example, "connect", lambda url: open_db())
+    monkeypatch.setattr(example, "make_fulfillment", lambda db: Version(db, "warehouse"))
+    monkeypatch.setattr(example.time, "sleep", lambda seconds: stop.set())
+
+    example.run_worker("", "warehouse", stop)
+
+    assert list_jobs(db) == [("email", "a:email")]
+
+
+def test_setup_does_not_wait_for_a_backup(db, open_db):
+    backup = open_db()
+    db.execute("SET lock_timeout = '1s'")
+    with backup.transaction():
+        backup.execute("LOCK TABLE subscribers, outbox, jobs, orders IN ACCESS SHARE MODE")  # as pg_dump does
+
+        admin.setup(db, Version(db, "email", "warehouse", "sms"))
+
+    assert "sms" in subscribers.load(db)
 
 
 def test_setup_refuses_what_may_be_a_rename_and_cannot_undo_one(db):
