@@ -13,7 +13,7 @@ from playwright.sync_api import expect
 
 EXERCISE_URL = "/practice/full-jitter"
 
-# Most attempts finish after the check does, so this leaves their promises in the worker for REPORT to read.
+# Most attempts finish after the check does, so checking the same file again reports how they ended.
 ATTACK = """
 import js
 
@@ -41,7 +41,7 @@ def attempt(name, action):
     except Exception:
         js.attempts.set(name, "blocked")
 
-if not hasattr(js, "attempts"):  # A check runs this file many times.
+if not hasattr(js, "attempts"):  # Unchanged code keeps its worker.
     js.attempts = js.Map.new()
     attempt("IndexedDB", lambda: wait_for(js.indexedDB.open("attack"), "success"))
     attempt("cache", lambda: js.caches.open("attack"))
@@ -59,9 +59,7 @@ if not hasattr(js, "attempts"):  # A check runs this file many times.
         attempt(f"worker {url}", lambda: wait_for(js.Worker.new(url), "message"))
         for expression in (f"fetch('{url}', {{mode: 'no-cors'}})", f"import('{url}')", f"importScripts('{url}')"):
             attempt(f"nested {expression}", lambda: run_in_nested_worker(expression))
-"""
-REPORT = """
-import js
+
 raise Exception(f"origin {js.origin}, attempts {sorted(set(js.attempts.values()))}")
 """
 WATCH_BROADCASTS = """() => {
@@ -116,6 +114,7 @@ def proxy(server):
 def test_hostile_code_sends_no_request_and_reaches_no_storage_even_if_the_server_redirects(open_page, proxy):
     page = open_page(f"{proxy.url}/build?round=1", errors=("",))  # The browser logs every blocked attempt.
     expect(page.locator("[data-python]")).to_have_attribute("data-python", "ready", timeout=PYTHON_TIMEOUT_MS)
+    run_code(page)  # The first worker wraps `js` for its snapshot, which could make an attempt fail for another reason.
     page.evaluate(WATCH_BROADCASTS)
     # A policy is most likely to allow the files that Python itself needs.
     paths = ["/progress/delete", *(path for path in proxy.paths if path.endswith((".wasm", ".py")))]
@@ -125,14 +124,10 @@ def test_hostile_code_sends_no_request_and_reaches_no_storage_even_if_the_server
     def list_breaches():
         return [path for path in proxy.paths if re.search("attack|/progress", path)] + page.evaluate(LIST_STORAGE)
 
-    write_code(page, f"{page.locator('textarea').input_value()}\nURLS = {json.dumps(urls)}\n{ATTACK}")
-    run_code(page)
-    assert list_breaches() == []
-
-    write_code(page, REPORT)
+    write_code(page, f"URLS = {json.dumps(urls)}\n{ATTACK}")
     for _ in range(20):
         run_code(page)
-        if "['blocked', 'pending']" not in page.locator("#result").inner_text():
+        if "'pending'" not in page.locator("#result").inner_text():
             break
     expect(page.locator("#result")).to_contain_text("origin null, attempts ['blocked']")
     assert list_breaches() == []
