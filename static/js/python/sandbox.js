@@ -40,17 +40,18 @@ export class Sandbox {
 
   /**
    * Start Python when `download`, a promise from `downloadPython`, resolves.
-   * `ready` resolves when Python can run code, or rejects with a message for the learner. With `preloadStage` and no
-   * `snapshot`, it resolves to a snapshot, from which another Sandbox can start much sooner.
+   * `ready` resolves when Python can run code, or rejects with a message for the learner. With `preloadStage`, it
+   * resolves to a `snapshot`, from which the next Sandbox can start much sooner. It is tens of megabytes, so it is
+   * moved rather than copied.
    */
   constructor(download, { preloadStage, snapshot }) {
     this.ready = this.#start(download, { preloadStage, snapshot });
   }
 
   /** Send a message, and pass every reply to `onReply(type, data)`. */
-  request(message, onReply) {
+  request(message, onReply, transfer = []) {
     this.#channel.port1.onmessage = ({ data }) => onReply(data?.type, data?.data);
-    this.#channel.port1.postMessage(message);
+    this.#channel.port1.postMessage(message, transfer);
   }
 
   /** End the worker, even in the middle of a run. */
@@ -66,10 +67,12 @@ export class Sandbox {
     const started = new Promise((resolve, reject) => {
       framePort.onmessage = ({ data }) => reject(describeFailure(data));
       framePort.postMessage(new TextDecoder().decode(runtime.worker), [this.#channel.port2]);
-      this.request({ type: "init", runtime, files, ...options }, (type, data) => {
+      const onReply = (type, data) => {
         if (type === "ready") resolve(data);
         else if (type === "failed") reject(describeFailure(data));
-      });
+      };
+      const transfer = options.snapshot ? [options.snapshot.buffer] : [];
+      this.request({ type: "init", runtime, files, ...options }, onReply, transfer);
     });
     const snapshot = await withTimeout(started, START_TIMEOUT_MS, TOO_SLOW);
     this.isReady = true;
