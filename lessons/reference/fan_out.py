@@ -16,7 +16,12 @@ class FanOut:
         self.queues: dict[str, Broker] = {}  # by subscriber
 
     def subscribe(self, name: str, queue: Broker) -> None:
-        """Give `queue` a copy of every event from now on."""
+        """Give `queue` a copy of every event from now on.
+
+        Raises ValueError if the name is taken.
+        """
+        if self.queues.get(name, queue) is not queue:
+            raise ValueError(f"there is already a subscriber named {name!r}")
         self.queues[name] = queue
 
     @checks.deliverable

@@ -42,7 +42,7 @@ class RecordedFulfillment(shop.Fulfillment):
         super().subscribe(name, handler)
         # The relay reaches the queue through a Broker, so that the queue can have an outage.
         broker = Broker(self.recorder, self.queues[name])
-        self.fan_out.subscribe(name, self.recorder.faults.wrap(broker, f"the {name} queue"))
+        self.fan_out.queues[name] = self.recorder.faults.wrap(broker, f"the {name} queue")
 
     @property
     def processes(self) -> dict[str, Worker]:

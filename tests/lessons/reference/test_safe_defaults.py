@@ -117,3 +117,10 @@ def test_the_basic_relay_does_not_read_the_rows_that_it_has_sent():
             return next(instructions)
 
     assert count_instructions(1_000) == count_instructions(10)
+
+
+def test_a_second_subscriber_with_one_name_does_not_cut_off_the_first(make_queue):
+    fan_out = fan_out_to(make_queue())
+
+    with pytest.raises(ValueError, match="already a subscriber"):
+        fan_out.subscribe("subscriber-0", make_queue())
