@@ -11,8 +11,8 @@ import pytest
 from tests.markup import parse_html
 from tests.webapp.helpers import cookie_name
 from webapp import cli
-from webapp.classroom import auth, flow, rendering
-from webapp.db import migrations
+from webapp.classroom import auth, flow, rendering, service
+from webapp.db import DatabaseUnavailable, migrations
 from webapp.db.connect import open_database
 from webapp.db.copy import copy_database
 
@@ -417,3 +417,30 @@ def test_copy_database_copies_an_archived_class(app, open_class, clock, database
 
         assert (copied["votes"], copied["vote_counts"], copied["status_counts"]) == (0, 4, 2)
         assert classroom.page("report") == report
+
+
+def test_a_night_between_two_moves_is_not_time_spent_on_an_item(classroom, clock):
+    classroom.press()
+    clock.now += 23 * 3600
+    classroom.press()
+    clock.now += 120
+    classroom.advance_to("ended")
+
+    with classroom.app.app_context():
+        assert service.get_report(classroom.room)[0].minutes == 2
+
+
+def test_a_presentation_waits_for_a_locked_database_only_once(sign_in, clock, monkeypatch):
+    instructor = sign_in()
+    url = f"/teach/plans/{'8' * 32}"
+    instructor.post(url, data={"plan": QUESTION, "version": 0})
+    attempts = []
+
+    def wait_in_vain(*arguments):
+        attempts.append(arguments)
+        raise DatabaseUnavailable("database is locked")
+
+    monkeypatch.setattr("webapp.classroom.repository.retention.mark_plan_used", wait_in_vain)
+
+    assert [instructor.get(f"{url}/present").status_code for _ in range(3)] == [200] * 3
+    assert len(attempts) == 1

@@ -15,6 +15,7 @@ CODE_LENGTH = 6
 DAY_S = 24 * 3600  # A class ends by itself this long after its latest move. Its links work for this long after it ends.
 PRESENT_S = 60  # A student counts as present for this long after their last request.
 
+LONGEST_ITEM_S = 4 * 3600  # A longer wait for the next move means that the class was left open, as overnight.
 _SELECT = (
     "SELECT id, code, invite, instructor_hash, plan, state, version, is_locked, is_blank, moved_at, expires_at,"
     " opened_at, continued_at, continued_by FROM rooms"
@@ -167,10 +168,11 @@ def save_state(connection: Connection, room: Room, state: State, now: int) -> bo
         return False
     connection.notify(room.id)
     if room.state.is_in_item:
+        waited_s = max(now - room.moved_at, 0)
         connection.execute(
             "INSERT INTO item_times (room_id, item, seconds) VALUES (?, ?, ?)"
             " ON CONFLICT (room_id, item) DO UPDATE SET seconds = item_times.seconds + excluded.seconds",
-            (room.id, room.state.item, max(now - room.moved_at, 0)),
+            (room.id, room.state.item, waited_s if waited_s <= LONGEST_ITEM_S else 0),
         )
     return True
 
