@@ -442,6 +442,23 @@ def test_another_step_brings_a_scrolled_log_back_to_its_newest_row(driver, serve
     WebDriverWait(driver, TIMEOUT_MS / 1000).until(lambda _: is_newest_row_in_view())
 
 
+def test_selenium_reads_every_row_of_a_scrolled_log(driver, server):
+    driver.set_window_size(1366, 800)
+    for url in (
+        "/retries?step=last",
+        "/retries?step=last&view=present&tab=log",
+        "/retries?step=last&view=embed",
+        "/teach/plans/30-minutes/present?screen=20&panel=log",
+    ):
+        driver.get(f"{server.url}{url}")
+        log = find(driver, ".panel-log")
+
+        texts = [row.text for row in log.find_elements("css selector", "li")]
+
+        assert log.get_property("scrollHeight") > log.get_property("clientHeight"), url
+        assert [number for number, text in enumerate(texts, 1) if not text] == [], url
+
+
 @pytest.mark.parametrize("is_evicted", [False, True], ids=["straight back", "evicted from the cache"])
 def test_back_to_the_plan_editor_shows_the_saved_plan_or_the_unsaved_text(driver, monkeypatch, is_evicted):
     from selenium.common import WebDriverException

@@ -177,10 +177,11 @@ def test_a_clicked_pane_scrolls_once_tab_has_reached_it(open_page):
     page = open_page(f"{BACKOFF_RUN}&panel=log")
     log = page.locator(".panel-log")
     log.click()
+    position = log.evaluate("log => log.scrollTop")
 
     press(page, "Shift+Tab", "Tab", "ArrowUp")
 
-    expect(log).not_to_have_js_property("scrollTop", 0)
+    expect(log).not_to_have_js_property("scrollTop", position)
     expect_screen(page, 20)
 
 

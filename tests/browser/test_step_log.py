@@ -5,9 +5,12 @@ test_classroom.py, test_other_browsers.py and extras/test_playground.py have mor
 
 import pytest
 from browser_helpers import (
+    MONITOR,
     PHONE,
     PROJECTOR,
+    SIDEWAYS_TABLET,
     expect_newest_log_row,
+    find_chromium,
     run_code,
     scroll_log_up,
     wait_for_scrolling,
@@ -16,6 +19,7 @@ from browser_helpers import (
 from playwright.sync_api import expect
 
 PLAYBACK_TIMEOUT_MS = 60_000
+DISTANCE_FROM_END = "(log) => log.scrollHeight - log.clientHeight - log.scrollTop"
 FIRST_ROW_IN_VIEW = """(log) => {
   const { top } = log.getBoundingClientRect();
   return [...log.querySelectorAll("li")].findIndex((row) => row.getBoundingClientRect().top >= top);
@@ -90,7 +94,7 @@ def test_bringing_the_log_back_does_not_scroll_the_page(open_page):
     expect(page.locator("#step-number")).to_have_text("17")
     wait_for_scrolling(page)
     assert page.evaluate("scrollY") == position
-    expect(page.get_by_test_id("panel")).to_have_js_property("scrollTop", 0)
+    assert page.get_by_test_id("panel").evaluate(DISTANCE_FROM_END) <= 1
 
 
 @pytest.fixture
@@ -203,3 +207,57 @@ def test_the_clicker_brings_back_a_slides_log_in_present(open_page):
 
     expect(caption).not_to_have_text(before)
     expect_newest_log_row(page)
+
+
+@pytest.mark.parametrize("js", [True, False], ids=["JavaScript", "no JavaScript"])
+def test_a_long_log_opens_at_its_newest_row(open_page, js):
+    page = open_page("/retries?step=last", js=js)
+
+    expect_newest_log_row(page)
+    expect(page.get_by_test_id("panel")).to_have_css("flex-direction", "column" if js else "column-reverse")
+
+
+def test_the_log_follows_playback_again_once_it_is_scrolled_back_to_its_end(chapter):
+    page = chapter
+    play_and_scroll_log(page, 7)
+
+    page.mouse.wheel(0, 5000)
+
+    rows = page.get_by_test_id("log").locator("li")
+    expect(rows.nth(rows.count() + 1)).to_be_in_viewport(ratio=0.9)
+
+
+def test_the_log_keeps_its_newest_row_when_the_window_changes(open_page):
+    page = open_page("/retries?step=last", viewport=MONITOR)
+
+    for window in (SIDEWAYS_TABLET, MONITOR, PROJECTOR):
+        page.set_viewport_size(window)
+        expect_newest_log_row(page)
+
+
+def test_another_tab_opens_at_its_top_and_the_log_at_its_end(open_page):
+    page = open_page("/retries?step=last")
+    expect_newest_log_row(page)
+
+    page.locator("#tab-output").click()
+    expect(page.get_by_test_id("output")).to_be_visible()
+    assert page.get_by_test_id("panel").evaluate("(panel) => panel.scrollHeight > panel.clientHeight")
+    expect(page.get_by_test_id("panel")).to_have_js_property("scrollTop", 0)
+
+    page.locator("#tab-log").click()
+    expect_newest_log_row(page)
+
+
+def test_the_scrollbar_does_not_rewrap_the_rows_when_it_appears(browser, server):
+    # Playwright hides scrollbars unless it's told not to.
+    options = {"args": ["--disable-gpu"], "ignore_default_args": ["--hide-scrollbars"]}
+    with browser.browser_type.launch(executable_path=find_chromium(), **options) as browser_with_scrollbars:
+        page = browser_with_scrollbars.new_page(viewport=SIDEWAYS_TABLET)
+        page.goto(f"{server.url}/retries?step=1&skip=1")
+        first_row = page.get_by_test_id("log").locator("li").first
+        width = first_row.bounding_box()["width"]
+
+        go_to_step(page, 20)
+
+        assert page.get_by_test_id("panel").evaluate("(log) => log.offsetWidth > log.clientWidth")
+        assert first_row.bounding_box()["width"] == width

@@ -1,26 +1,53 @@
-// Brings a step log back to its newest row after the reader has scrolled it. Once there, the log follows new rows by
-// itself, because it is a reversed column (see .panel-log in stage.css).
+// @ts-check
+// Keeps every step log on the page at its newest row, unless the reader has scrolled it up.
+// Without a script, a reversed column does that (see .panel-log in stage.css). It isn't used otherwise, because Selenium
+// takes the rows above the top of a reversed column for hidden, and reads no text from them.
 
-function scrollToEnd(log) {
-  log.scrollTop = 0; // A reversed column measures its position from the end.
+const SLACK_PX = 2; // A zoomed page scrolls by fractions of a pixel.
+
+/** A log's size and the scroll position of its end, as last measured, and whether it stays at that end. */
+const UNMEASURED = { size: "", end: 0, isFollowing: true };
+
+/** @type {Map<Element, typeof UNMEASURED>} */
+const logs = new Map();
+const resizes = new ResizeObserver(followLogs);
+
+function followLogs() {
+  for (const [log, last] of logs) {
+    if (log.clientHeight === 0) continue; // A hidden log can't be scrolled, so it waits until it's shown.
+    const size = `${log.clientWidth}x${log.clientHeight}`;
+    const end = log.scrollHeight - log.clientHeight;
+    // The browser moves a log while it resizes it, so the position then says nothing about the reader.
+    const isResized = size !== last.size;
+    const isFollowing = isResized ? last.isFollowing : log.scrollTop >= Math.min(last.end, end) - SLACK_PX;
+    if (isFollowing && (isResized || end !== last.end)) log.scrollTop = log.scrollHeight;
+    logs.set(log, { size, end, isFollowing });
+  }
 }
 
-const isShown = (log) => log.clientHeight > 0;
-
-// A hidden log can't be scrolled, and it reappears at its old position. This observer scrolls it once it is shown.
-const hiddenLogs = new ResizeObserver((entries) => {
-  for (const { target: log } of entries) {
-    if (!isShown(log)) continue;
-    hiddenLogs.unobserve(log);
-    scrollToEnd(log);
+/** Bring the list of logs up to date with the page, and follow them. */
+function findLogs() {
+  const found = Array.from(document.querySelectorAll(".panel-log"));
+  for (const panel of logs.keys()) {
+    if (found.includes(panel)) continue;
+    logs.delete(panel);
+    panel.scrollTop = 0; // The tabs share one panel, and any other tab is read from its top.
   }
-});
+  resizes.disconnect();
+  for (const log of found) {
+    if (!logs.has(log)) logs.set(log, UNMEASURED);
+    log.addEventListener("scroll", followLogs);
+    for (const box of [log, ...Array.from(log.children)]) resizes.observe(box);
+  }
+  followLogs();
+}
 
 /** Scroll each log, but not the page, to its newest row. A log that is hidden is scrolled as soon as it's shown. */
 export function revealNewestLogRows() {
-  hiddenLogs.disconnect(); // A log that was waiting may have been removed since.
-  for (const log of document.querySelectorAll(".panel-log")) {
-    if (isShown(log)) scrollToEnd(log);
-    else hiddenLogs.observe(log);
-  }
+  for (const log of logs.keys()) logs.set(log, UNMEASURED);
+  followLogs();
 }
+
+document.documentElement.classList.add("follows-logs");
+new MutationObserver(findLogs).observe(document.body, { childList: true, subtree: true });
+findLogs();
