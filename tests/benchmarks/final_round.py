@@ -30,6 +30,7 @@ ADDITIONS = {
     "The same design with a top-level `uuid4()` and a cached function": WORKER_ID + CACHED_FUNCTION,
     "The same design with a top-level lock": "import threading\nLOCK = threading.Lock()\n",
     "The same design with a top-level clock read": "STARTED_AT = datetime.now(UTC)\n",
+    "The same design with a log file": "import logging\nlogging.basicConfig(filename='shop.log')\n",
 }
 """The lines that each design adds to TYPED_DESIGN."""
 

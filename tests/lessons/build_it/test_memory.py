@@ -44,6 +44,21 @@ def test_state_on_a_shared_object_doesnt_leak_into_the_next_run():
     assert check(source_of(design), ROUNDS[0]).status == "passed"
 
 
+@pytest.mark.filterwarnings("ignore::ResourceWarning")
+@pytest.mark.parametrize("handler", ["FileHandler('shop.log')", "handlers.RotatingFileHandler('shop.log', 'a', 1, 1)"])
+def test_a_file_with_a_log_is_not_loaded_for_every_process(handler, monkeypatch):
+    loads = []
+    monkeypatch.setattr("builtins.count_load", lambda: loads.append(1), raising=False)
+    solution = read_source(f"build_it/versions/{ROUNDS[1].solution}.py")
+    setup = f"import logging.handlers\nlogging.getLogger('test-memory').addHandler(logging.{handler})\ncount_load()\n"
+    logs = "\nfirst = relay\ndef relay(db, queue): logging.getLogger('test-memory').error('Polling'); first(db, queue)"
+
+    report = check(setup + solution + logs, ROUNDS[1])
+
+    assert report.status == "passed"
+    assert len(loads) < sum(report.schedules)
+
+
 TOP_LEVEL_KEYS = {
     "UUID": "KEY = uuid.uuid4()\ndef key(order): return KEY, order['order_id']",
     "clock": "KEY = time.time()\ndef key(order): return KEY, order['order_id']",
