@@ -96,6 +96,16 @@ def test_the_outbox_refuses_a_payload_that_json_would_change(db, items):
         outbox.add_to_outbox(db, "order-paid", ORDER | {"items": items})
 
 
+def test_the_outbox_takes_an_order_that_is_a_database_row(db):
+    db.executescript(outbox.SCHEMA)
+    cursor = db.cursor()
+    cursor.row_factory = sqlite3.Row
+
+    outbox.add_to_outbox(db, "order-paid", cursor.execute("SELECT 1001 AS order_id").fetchone())
+
+    assert db.execute("SELECT payload FROM outbox").fetchall() == [('{"order_id": 1001}',)]
+
+
 def test_the_hardened_queues_ids_do_not_repeat_after_a_restart(db, clock):
     db.executescript(idempotent_consumer.SCHEMA)
     for order_id in (1001, 1002):
