@@ -2,6 +2,8 @@
 
 import sys
 
+from psycopg.errors import LockNotAvailable
+
 from . import subscribers
 from .database import DB
 from .job_queue import JobQueue, list_queues
@@ -10,7 +12,10 @@ from .shop import Fulfillment
 
 
 def setup(db: DB, fulfillment: Fulfillment) -> None:
-    print(create_tables(db))
+    try:
+        print(create_tables(db))
+    except LockNotAvailable:
+        sys.exit("The tables are in use, perhaps by a backup. Run setup again later.")
     fulfillment.save_subscribers()
     for name, event_types in subscribers.load(db).items():
         handled = handled_types(fulfillment, name)

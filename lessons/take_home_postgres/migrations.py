@@ -16,6 +16,7 @@ def create_tables(db: DB) -> str:
     """Create whatever is missing, and return a line that says what happened.
 
     If nothing is missing, this locks no table, so it can run beside a busy shop.
+    Raises LockNotAvailable if an upgrade finds a table in use for over a second.
     """
     with transaction(db):
         db.execute("SELECT pg_advisory_xact_lock(%s)", (LOCK_ID,))  # one at a time
@@ -23,6 +24,8 @@ def create_tables(db: DB) -> str:
             db.execute(SCHEMA)
             return "Created the tables"
         if not _exists(db, "outbox_sent"):
+            # While this waits for a lock, every checkout waits behind it.
+            db.execute("SET LOCAL lock_timeout = '1s'")
             db.execute(UPGRADE)
             return "Upgraded the tables"
         return "The tables are up to date"

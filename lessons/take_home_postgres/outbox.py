@@ -3,6 +3,7 @@
 import json
 import logging
 from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Mapping
+from concurrent.futures import Future
 from typing import Any, NamedTuple
 
 from psycopg import Connection, OperationalError
@@ -94,7 +95,8 @@ def relay_batch(
     sent = 0
     for _ in range(batch_size):
         with db.transaction():
-            row = _lock_next_row(db)
+            # New events go first, or a pile of retries could hold them up for minutes.
+            row = _lock_next_row(db, retry=False) or _lock_next_row(db, retry=True)
             if row is None:
                 break
             error = _try_publish(db, publish, row)
@@ -142,15 +144,16 @@ def _require_autocommit(db: Connection[Any]) -> None:
         raise ValueError("a relay's connection needs autocommit=True")
 
 
-def _lock_next_row(db: Connection[Any]) -> _Row | None:
+def _lock_next_row(db: Connection[Any], retry: bool) -> _Row | None:
     # Other relays skip this row until the transaction ends.
     query = """
         SELECT id, event_id, type, payload::text FROM outbox
         WHERE sent_at IS NULL AND NOT parked AND try_at <= now()
+            AND (failures > 0) = %s
         ORDER BY id LIMIT 1
         FOR UPDATE SKIP LOCKED
     """
-    return db.cursor(row_factory=class_row(_Row)).execute(query).fetchone()
+    return db.cursor(row_factory=class_row(_Row)).execute(query, (retry,)).fetchone()
 
 
 def _try_publish(db: Connection[Any], publish: Publish, row: _Row) -> Exception | None:
@@ -159,7 +162,7 @@ def _try_publish(db: Connection[Any], publish: Publish, row: _Row) -> Exception 
         payload = json.loads(row.payload)  # here, so that it can fail only this row
         with db.transaction():  # a savepoint, in case `publish` uses `db` too
             result = publish(row.type, payload, row.event_id)
-            if isinstance(result, Awaitable | Generator | AsyncGenerator):  # never ran
+            if isinstance(result, Awaitable | Generator | AsyncGenerator | Future):
                 raise TypeError("publish must not be async or a generator")
             if db.info.transaction_status == TransactionStatus.INERROR:
                 raise RuntimeError("publish caught a database error")

@@ -38,7 +38,13 @@ def fan_out(db: DB, type: str, payload: Mapping[str, Any], event_id: str) -> Non
     Raises NoSubscriber, or QueueUnreachable if the database is down or broken.
     """
     try:
-        names = [name for name, types in load(db).items() if type in types]
+        # FOR KEY SHARE makes `rename` and `remove` wait for these jobs to commit.
+        query = """
+            SELECT name FROM subscribers WHERE %s = ANY(event_types)
+            ORDER BY position FOR KEY SHARE
+        """
+        rows = db.cursor(row_factory=tuple_row).execute(query, (type,))
+        names = [name for (name,) in rows]
         if not names:
             raise NoSubscriber(f"no subscriber takes {type}")
         for name in names:
@@ -78,9 +84,8 @@ def save(db: DB, event_types: Mapping[str, Collection[str]]) -> None:
     rename, and with both names in the list, each order would ship twice.
     """
     with transaction(db):
-        # This lock lets readers carry on. Otherwise, a deploy during a backup would
-        # wait for it to end, and every relay would wait behind the deploy.
-        db.execute("LOCK TABLE subscribers IN EXCLUSIVE MODE")
+        # This waits for other changes to the list, but not for a relay or a backup.
+        db.execute("LOCK TABLE subscribers IN SHARE ROW EXCLUSIVE MODE")
         saved = load(db)
         new = [name for name in event_types if name not in saved]
         missing = [name for name in saved if name not in event_types]
@@ -154,5 +159,6 @@ def unknown_name(name: str, choices: Collection[str]) -> SubscriberError:
 def _lock_and_load(db: DB) -> dict[str, list[str]]:
     # This waits for each relay that has read the list to commit its jobs, and makes
     # the others wait. Otherwise, a job could arrive in a queue just after its rename.
-    db.execute("LOCK TABLE subscribers")
+    # A stronger mode would also wait for a backup, with every relay waiting behind it.
+    db.execute("LOCK TABLE subscribers IN EXCLUSIVE MODE")
     return load(db)

@@ -2,7 +2,7 @@
 
 import sys
 import time
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import ExitStack, nullcontext, suppress
 from datetime import UTC, datetime, timedelta
 
@@ -554,6 +554,12 @@ def test_function_that_would_never_run_is_refused(db, unstarted):
     assert outbox.relay_batch(db, lambda *message: unstarted) == 0
 
     assert "async" in column(db, "SELECT last_error FROM outbox WHERE sent_at IS NULL")[0]
+
+
+def test_event_is_not_sent_if_publish_returns_a_future(db):
+    outbox.add_to_outbox(db, "order-paid", {}, "order-1-paid")
+
+    assert outbox.relay_batch(db, lambda *message: Future()) == 0
 
 
 def test_rejected_row_is_retried_for_hours_by_default(db):

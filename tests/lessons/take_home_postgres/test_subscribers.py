@@ -141,15 +141,29 @@ def test_worker_of_a_removed_subscriber_finishes_its_jobs_after_it_reconnects(db
     assert list_jobs(db) == [("email", "a:email")]
 
 
-def test_setup_does_not_wait_for_a_backup(db, open_db):
+def test_changes_to_subscribers_do_not_wait_for_a_backup(db, open_db):
     backup = open_db()
     db.execute("SET lock_timeout = '1s'")
     with backup.transaction():
         backup.execute("LOCK TABLE subscribers, outbox, jobs, orders IN ACCESS SHARE MODE")  # as pg_dump does
 
         admin.setup(db, Version(db, "email", "warehouse", "sms"))
+        subscribers.rename(db, "sms", "texts")
+        subscribers.remove(db, "email")
 
-    assert "sms" in subscribers.load(db)
+    assert list(subscribers.load(db)) == ["warehouse", "texts"]
+
+
+def test_upgrade_gives_up_instead_of_holding_up_checkout_until_a_backup_ends(open_db):
+    db, backup = open_db(), open_db()
+    db.execute(FIRST_DOWNLOAD)
+    db.execute("SET statement_timeout = '10s'")
+    with backup.transaction():
+        backup.execute("LOCK TABLE orders IN ACCESS SHARE MODE")
+        with pytest.raises(SystemExit, match="backup"):
+            admin.setup(db, Version(db, "email"))
+
+    assert migrations.create_tables(db) == "Upgraded the tables"
 
 
 def test_setup_refuses_what_may_be_a_rename_and_cannot_undo_one(db):
@@ -249,6 +263,17 @@ def test_event_waits_for_a_subscriber_to_its_type_and_reaches_no_other(db):
     add_event(db, "b")
 
     assert code.work() == ["b:email", "b:warehouse", "a:refunds"]
+
+
+def test_paid_order_does_not_wait_for_the_retries_of_events_that_have_no_subscriber(db):
+    code = Version(db, "email")
+    for number in range(100):  # a whole batch
+        add_event(db, f"refund-{number}", "order-refunded")
+    add_event(db, "a")
+    assert code.work() == []
+    db.execute("UPDATE outbox SET try_at = now()")
+
+    assert code.work() == ["a:email"]
 
 
 def test_setup_does_not_release_an_event_that_was_parked_for_another_reason(db):
