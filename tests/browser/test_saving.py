@@ -99,6 +99,12 @@ def predict(page, index=0):
     return key
 
 
+def delete_progress(page):
+    page.goto("/progress/delete")
+    page.get_by_role("button", name="Delete my progress").click()
+    expect(page.get_by_text("Your progress was deleted.")).to_be_visible()
+
+
 def export_file(page):
     page.goto("/progress")
     with page.expect_download() as download:
@@ -277,9 +283,7 @@ def test_deleting_progress_deletes_what_waits_and_other_tabs_do_not_bring_it_bac
     expect(chapter.locator("#save-waiting")).to_be_visible()
     write_code(editor, "mine = 1")
 
-    page.goto("/progress/delete")
-    page.get_by_role("button", name="Delete my progress").click()
-    expect(page.get_by_text("Your progress was deleted.")).to_be_visible()
+    delete_progress(page)
     expect(chapter.locator("#save-waiting")).to_be_hidden()
     network.recover()
     chapter.goto("/glossary")
@@ -287,6 +291,77 @@ def test_deleting_progress_deletes_what_waits_and_other_tabs_do_not_bring_it_bac
     expect(editor.locator(".cm-content")).not_to_contain_text("mine = 1")
     assert saved(page)["goals"] == []
     assert page.context.cookies() == []
+
+
+def test_a_tab_that_slept_through_a_deletion_leaves_later_work_alone(visit):
+    page, network = visit()
+    sleeper = open_tab(page, "/practice/full-jitter")
+    write_code(sleeper, "old = 1")
+    debugger = page.context.new_cdp_session(sleeper)
+    debugger.send("Debugger.enable")
+    debugger.send("Debugger.pause")  # Like a browser that freezes a background tab, this holds back its events.
+    delete_progress(page)
+    network.go_down()
+    page.goto(GOAL)
+    expect(page.locator("#save-waiting")).to_be_visible()
+    page.goto("/build?round=1")
+    write_code(page, "new = 1")
+
+    debugger.send("Debugger.disable")
+    expect(sleeper.locator(".cm-content")).not_to_contain_text("old = 1")
+    network.recover()
+
+    page.reload()
+    expect(page.locator("textarea")).to_have_value("new = 1")
+    assert len(saved(page)["goals"]) == 1
+
+
+def test_a_save_of_any_size_reaches_the_server_and_blocks_no_other(visit):
+    page, _ = visit("/quiz")
+    page.get_by_role("button", name="Start the quiz").click()
+    page.wait_for_url("**/quiz/1/1")
+    page.goto("/quiz/1/5")
+    code = "# 队列重试\n" * 2_000  # Over 64 KiB as a form, which is more than `keepalive` allows.
+    write_code(page, code)
+    page.get_by_text("Stuck?").click()
+    page.get_by_role("button", name="Show the solution").click()
+
+    expect(page.get_by_test_id("feedback")).to_be_visible()
+    assert saved(page)["quiz"][0]["questions"][4]["answer"] == code
+
+
+def test_opening_a_quiz_attempts_link_saves_nothing_unasked(visit, server):
+    page, _ = visit("/quiz")
+    wait_until_saved(page)
+    with locked(server):
+        page.get_by_role("button", name="Start the quiz").click()
+        page.get_by_role("radio").first.check()
+        page.get_by_role("button", name="Check answer").click()
+        expect(page.get_by_test_id("feedback")).to_be_visible()
+    link = page.url
+    assert len(saved(page)["quiz"]) == 1
+    expect(page.locator("#save-attempt")).to_be_hidden()
+
+    delete_progress(page)
+    page.goto(link)
+    assert saved(page)["quiz"] == []
+
+    friend, _ = visit(link)
+    assert saved(friend)["quiz"] == []
+    friend.get_by_role("button", name="Save it now").click()
+    friend.wait_for_url("**/quiz/1")
+    assert len(saved(friend)["quiz"]) == 1
+
+
+def test_without_storage_leaving_asks_first_while_a_slow_save_waits(visit):
+    page, network = visit()
+    page.context.add_init_script("Storage.prototype.setItem = () => { throw new Error('full'); }")
+    network.fate = lambda: "held"
+    page.goto(QUESTION_PAGE)
+    predict(page)
+    expect(page.locator("#save-waiting")).to_contain_text("Keep this page open")
+
+    assert page.evaluate("!dispatchEvent(new Event('beforeunload', { cancelable: true }))")
 
 
 def use_working_start(page, round):

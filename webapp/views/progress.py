@@ -57,6 +57,8 @@ def database_unavailable(error: DatabaseUnavailable) -> Response:
     elif request.endpoint == "progress.delete":
         title = "Not deleted"
         outcome = "your progress was not deleted"
+        if request.form.get("code") == "deleted":
+            outcome += ". Only the code in this browser was"
     else:
         title = "Not saved"
         outcome = "your change was not saved"

@@ -36,6 +36,8 @@ export function showWaiting(isOnlyInMemory) {
   reveal(waiting, message);
 }
 
+export const isShowingWaiting = () => !waiting.hidden;
+
 export function hideWaiting() {
   waiting.hidden = true;
 }

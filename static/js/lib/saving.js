@@ -6,7 +6,7 @@
 
 import { adopt, hasLearner, judge, LEASE_MS, maySend, nextTime, retryDelayMs, TIMEOUT_MS } from "./outbox.js";
 import * as storage from "./outbox-storage.js";
-import { hideWaiting, showRefusal, showWaiting } from "./saving-notice.js";
+import { hideWaiting, isShowingWaiting, showRefusal, showWaiting } from "./saving-notice.js";
 
 /** @typedef {import("./outbox.js").Save} Save */
 
@@ -14,6 +14,7 @@ const NOTICE_DELAY_MS = 2_500; // A save that is confirmed sooner needs no notic
 const LEASE_POLL_MS = 1_000;
 const LEASE_SETTLE_MS = 100;
 const FLUSH_MS = 1_000;
+const MAX_KEEPALIVE_BYTES = 60_000; // A browser refuses to send more than 64 KiB with `keepalive`.
 
 // crypto.randomUUID() and Web Locks need HTTPS, which a class on a local network doesn't have.
 const randomId = () => crypto.getRandomValues(new Uint32Array(2)).join("-");
@@ -22,6 +23,8 @@ const sleep = (/** @type {number} */ ms) => new Promise((resolve) => setTimeout(
 const tab = randomId();
 /** The owners that belong to another database. Their saves stay in storage, and this page ignores them. */
 const elsewhere = new Set();
+/** The IDs of the saves that this page has made. */
+const madeHere = new Set();
 let owner = document.querySelector("meta[name=save-owner]")?.getAttribute("content") ?? ".";
 let failures = 0;
 let retryTimer = 0;
@@ -53,7 +56,9 @@ export function findWaiting(url) {
  */
 export function save(url, fields = {}) {
   const madeAtMs = nextTime(storage.list(), Date.now());
-  storage.put({ id: randomId(), owner, madeAtMs, url: toPath(url), body: String(new URLSearchParams(fields)) });
+  const id = randomId();
+  madeHere.add(id);
+  storage.put({ id, owner, madeAtMs, url: toPath(url), body: String(new URLSearchParams(fields)) });
   refresh();
   send();
 }
@@ -69,13 +74,15 @@ export async function flush(limitMs = FLUSH_MS) {
 
 /** Delete what is waiting, in every tab, because the learner is deleting their progress. */
 export function deleteWaiting() {
+  for (const save of storage.list()) storage.remove(save);
   forgetLearner();
   storage.signalDeletion();
 }
 
+/** Drop only what this page made. A frozen tab hears of a deletion late, when other tabs may have new saves waiting. */
 function forgetLearner() {
   request.abort();
-  for (const save of storage.list()) storage.remove(save);
+  for (const save of storage.list().filter(({ id }) => madeHere.has(id))) storage.remove(save);
   owner = `${owner.split(".")[0]}.`;
   lastSeen = [];
   refresh();
@@ -150,7 +157,7 @@ async function post(save) {
       headers: { Accept: "application/json", "Save-Owner": save.owner, "Save-Made-At": String(save.madeAtMs) },
       signal: attempt.signal,
       // A request may outlive its page, unless its answer could replace the cookie that the next page has got by then.
-      keepalive: hasLearner(save.owner),
+      keepalive: hasLearner(save.owner) && save.body.length <= MAX_KEEPALIVE_BYTES,
     });
     return judge(response.status, await response.json().catch(() => ({})));
   } catch {
@@ -215,6 +222,6 @@ addEventListener("pagehide", () => {
   releaseLease();
 });
 addEventListener("beforeunload", (event) => {
-  if (storage.hasUnstored() && failures) event.preventDefault();
+  if (storage.hasUnstored() && isShowingWaiting()) event.preventDefault();
 });
 resume();

@@ -4,9 +4,29 @@
 import { markWaiting } from "../lib/answers.js";
 import { findWaiting, flush, save } from "../lib/saving.js";
 
+const SENT_PREFIX = "queue-lab:quiz-sent:";
+
 const form = /** @type {HTMLFormElement | null} */ (document.getElementById("quiz-answer"));
 /** Only an attempt that is kept in its URL has this form. */
 const attemptForm = /** @type {HTMLFormElement | null} */ (document.getElementById("save-attempt"));
+
+/** Return how many of the attempt's answers this tab has put in the outbox. */
+function countSent() {
+  try {
+    return Number(sessionStorage.getItem(SENT_PREFIX + attemptForm.dataset.startedAt));
+  } catch {
+    return 0; // The browser blocks storage.
+  }
+}
+
+function noteSent() {
+  const count = Math.max(countSent(), Number(attemptForm.dataset.answered) + 1);
+  try {
+    sessionStorage.setItem(SENT_PREFIX + attemptForm.dataset.startedAt, String(count));
+  } catch {
+    // The next page will offer to save the attempt, and a repeat is harmless.
+  }
+}
 
 /** @param {boolean} isWaiting */
 function showWaiting(isWaiting) {
@@ -41,6 +61,7 @@ form?.addEventListener("submit", (event) => {
   if (attemptForm) {
     const number = form.action.split("/").at(-1);
     save(`${attemptForm.action}/${number}`, { ...answer, ...readFields(attemptForm) });
+    noteSent();
     markWaiting(form, "1"); // The server grades it without the database.
   } else {
     event.preventDefault();
@@ -54,4 +75,5 @@ if (waiting) {
   /** @type {RadioNodeList | HTMLTextAreaElement} */ (form.elements.namedItem("answer")).value = waiting.get("answer");
   awaitFeedback();
 }
-if (attemptForm) save(attemptForm.action, readFields(attemptForm));
+// A link can hold someone else's answers, or deleted ones, so opening it only offers to save them.
+if (attemptForm && Number(attemptForm.dataset.answered) > countSent()) attemptForm.classList.remove("no-script-only");

@@ -52,12 +52,16 @@ function readEarlier(key) {
 
 const writeEarlier = (key, earlier) => write(`${key}:earlier`, earlier.length ? JSON.stringify(earlier) : null);
 
+/** Delete the drafts that only this tab has. */
+export function deleteTabDrafts() {
+  unstored.clear();
+  for (const key of listKeys("sessionStorage")) sessionStorage.removeItem(key);
+}
+
 /** Delete every draft from this browser's storage. */
 export function deleteDrafts() {
-  unstored.clear();
-  for (const area of AREAS) {
-    for (const key of listKeys(area)) window[area].removeItem(key);
-  }
+  deleteTabDrafts();
+  for (const key of listKeys("localStorage")) localStorage.removeItem(key);
 }
 
 /** Return all of the learner's code, for a progress file. */

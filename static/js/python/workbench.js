@@ -1,7 +1,7 @@
 // A code editor with Run, Stop and Reset buttons. The markup is in templates/exercises/_workbench.html.
 
 import { loadPython, runPython, stopPython } from "./client.js";
-import { Draft, deleteDrafts } from "./draft.js";
+import { Draft, deleteTabDrafts } from "./draft.js";
 import { UnsupportedBrowserError } from "./sandbox.js";
 import { listVersions } from "./version-picker.js";
 
@@ -206,10 +206,13 @@ export class Workbench {
     this.#announce(message);
   }
 
-  /** Drop the code, because the learner has deleted it in another tab. The next edit would otherwise store it again. */
+  /**
+   * Drop this tab's code, because the learner has deleted it in another tab. The next edit would otherwise store it again.
+   * A frozen tab hears of that late, so whatever is in storage by now is new work.
+   */
   #forget() {
-    deleteDrafts();
-    this.#setText(this.#draft.original);
+    deleteTabDrafts();
+    this.#setText(this.#draft.stored);
     this.#part("status").textContent = "Your code was deleted in another tab.";
   }
 

@@ -170,6 +170,16 @@ def test_an_unsaved_attempt_can_be_saved_by_a_server_with_another_signing_key(cl
     assert send(restarted, ".", form["action"], {"attempt": "[]"}).json["problems"][0]["field"] == "attempt.questions"
 
 
+@pytest.mark.parametrize("code", ["deleted", "kept"])
+def test_a_deletion_that_fails_says_whether_the_code_is_already_gone(client, lock, code):
+    client.post(QUESTION, data={"answer": RIGHT})
+    with lock():
+        text = select(client.post("/progress/delete", data={"code": code}), "main").text
+
+    assert "your progress was not deleted" in text
+    assert ("Only the code in this browser was" in text) == (code == "deleted")
+
+
 def import_into(client, data):
     file = (io.BytesIO(json.dumps(data).encode()), "progress.json")
     return " ".join(
