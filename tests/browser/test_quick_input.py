@@ -66,7 +66,8 @@ def test_an_answer_that_arrives_late_leaves_the_stage_with_the_reader(open_page)
     link(scene, "Continue").click()
     expect(page.get_by_test_id("stage")).to_have_attribute("data-scene", "check-the-version")
 
-    held[0].continue_()
+    for route in held:  # One request saves the answer, and another fetches its feedback.
+        route.continue_()
 
     expect(scene.get_by_test_id("feedback")).to_be_visible()
     assert page.get_by_test_id("stage").get_attribute("data-scene") == "check-the-version"
