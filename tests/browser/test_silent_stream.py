@@ -12,6 +12,7 @@ UNRELIABLE_NETWORK = r"""(network) => {
   Object.assign(window, { network, requests: [], heartbeats: 0 });
   window.fetch = async (url, options) => {
     if (!String(url).includes("/stream")) return send(url, options);
+    if (options.cache !== "no-store") console.error("Firefox would hold this request behind an unanswered one.");
     requests.push(options.headers["Last-Event-ID"] ?? null);
     if (network.isDown) {
       await new Promise((_, fail) => options.signal.addEventListener("abort", () => fail(options.signal.reason)));

@@ -23,6 +23,7 @@ listen(document, "htmx:config:request", ({ target, detail: { ctx } }) => {
   const url = new URL(ctx.request.action, location.href);
   url.searchParams.set("layout", isTall ? "tall" : "wide");
   ctx.request.action = url.href;
+  ctx.request.cache = "no-store"; // The browser's cache would hold back a new attempt behind one that got no answer.
 });
 
 /**
@@ -55,8 +56,9 @@ listen(document, "htmx:before:request", ({ target }) => {
   if (isStream(target)) dispatch(rules.requestStream, target);
 });
 
-listen(document, "htmx:sse:after:connection htmx:sse:before:message", ({ target, detail: { connection, message } }) => {
-  if (target === getState().stream?.element) dispatch(rules.hearStream, { connection, isStep: Boolean(message?.data) });
+listen(document, "htmx:sse:after:connection htmx:sse:before:message", ({ target, detail }) => {
+  if (target !== getState().stream?.element) return;
+  dispatch(rules.hearStream, { connection: detail.connection, isStep: Boolean(detail.message?.data) });
 });
 
 // A run's last step removes its stream before "done" arrives. If it's still there, the stream has reached a size limit.
