@@ -105,10 +105,10 @@ def delete_progress(page):
     expect(page.get_by_text("Your progress was deleted.")).to_be_visible()
 
 
-def export_file(page):
-    page.goto("/progress")
+def export_file(page, path="/progress"):
+    page.goto(path)
     with page.expect_download() as download:
-        page.get_by_role("link", name="Export progress").click()
+        page.get_by_text("Export progress").filter(visible=True).click()
     return Path(download.value.path()).read_bytes()
 
 
@@ -430,6 +430,16 @@ def test_an_export_carries_code_and_an_import_replaces_none(visit):
     second.get_by_role("button", name="Restore draft").click()
     second.get_by_role("button", name="Replace").click()
     expect(second.locator("textarea")).to_have_value("theirs = '₦'")
+
+
+@pytest.mark.parametrize("path", ["/progress", "/progress/delete"])
+def test_a_page_that_promises_the_code_has_no_link_that_could_be_saved_without_it(visit, path):
+    page, _ = visit()
+    page.evaluate("localStorage.setItem('queue-lab:draft:build-it/checkout.py', 'mine = 1')")
+    page.goto(path)
+
+    expect(page.get_by_role("link", name="Export")).to_have_count(0)
+    assert b"mine = 1" in export_file(page, path)
 
 
 class RandomLearner:

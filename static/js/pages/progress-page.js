@@ -9,7 +9,7 @@ import { parseCode } from "../python/versions.js";
 const FLUSH_MS = 5_000;
 const MAX_FILE_BYTES = 20_000_000; // More than the server and a browser's storage hold together.
 
-const exportLink = /** @type {HTMLAnchorElement | null} */ (document.getElementById("export"));
+const exportButton = document.getElementById("export");
 const form = /** @type {HTMLFormElement | null} */ (document.getElementById("import"));
 const input = /** @type {HTMLInputElement} */ (document.getElementById("file"));
 
@@ -29,7 +29,7 @@ async function request(url, options) {
 
 async function exportFile() {
   if (!(await flush(FLUSH_MS))) showStatus("The file leaves out the progress that is still waiting to be saved.");
-  const progress = await (await request(exportLink.href)).json();
+  const progress = await (await request(exportButton.dataset.url)).json();
   const text = JSON.stringify({ ...progress, code: exportDrafts() });
   const href = URL.createObjectURL(new Blob([text], { type: "application/json" }));
   Object.assign(document.createElement("a"), { href, download: "queue-lab-progress.json" }).click();
@@ -92,10 +92,7 @@ async function showSavedProgress() {
   if (saved) document.getElementById("saved")?.replaceWith(saved);
 }
 
-exportLink?.addEventListener("click", (event) => {
-  event.preventDefault();
-  exportFile().catch(({ message }) => showStatus(message));
-});
+exportButton?.addEventListener("click", () => exportFile().catch(({ message }) => showStatus(message)));
 form?.addEventListener("submit", (event) => {
   event.preventDefault();
   importFile().catch(showImportProblem);
