@@ -1,6 +1,10 @@
 // Moves between the pages of Build it without loading a new document, which would start Python again.
 // Each page is rendered whole by the server, so reloading or opening its URL shows the same thing.
 
+import { waitUntilSent } from "../lib/answers.js";
+import { findWaiting } from "../lib/saving.js";
+import { showStatus } from "../lib/status.js";
+
 let current; // Aborted when the page on show is left.
 let shownQueries = []; // The query strings that lead to that page.
 
@@ -24,7 +28,14 @@ export function navigateInPlace(setUp, finishWork) {
     const attempt = new AbortController();
     current = attempt;
     await finishWork();
-    const next = await fetchPage(url, form).catch(() => null);
+    let next = await fetchPage(url, form).catch(() => null);
+    if (!next && form && findWaiting(form.action)) {
+      // The server is away. The browser's error page would say nothing about the answer, and would never send it.
+      showStatus("Your answer is kept. The feedback appears once the server has saved it.");
+      await waitUntilSent(form);
+      showStatus("");
+      next = await fetchPage(url, form).catch(() => null);
+    }
     if (attempt.signal.aborted) return;
     if (isNewEntry) {
       // Plain /build leads to the first round that isn't passed, which may no longer be the one being left.

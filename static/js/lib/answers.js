@@ -14,6 +14,16 @@ export function markWaiting(form, value) {
   form.append(Object.assign(document.createElement("input"), { type: "hidden", name: "waiting", value }));
 }
 
+/**
+ * Resolve once a form's answer has left the outbox.
+ * @param {HTMLFormElement} form
+ */
+export async function waitUntilSent(form) {
+  while (findWaiting(form.action)) {
+    await new Promise((resolve) => document.addEventListener("progress:settled", resolve, { once: true }));
+  }
+}
+
 /** Save the answer of every form with `data-saves-answer` when it is submitted. */
 export function saveAnswers() {
   /** @param {SubmitEvent} event */
