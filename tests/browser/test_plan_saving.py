@@ -517,7 +517,7 @@ def test_a_failed_save_can_be_tried_again(page):
     sent = type_at_the_end(page, "A")
     page.context.set_offline(True)
     button(page, "Save").click()
-    expect(page.locator("#status")).not_to_be_empty()
+    expect(page.get_by_role("alert")).to_contain_text("Can't reach the server")
     expect_editor(page, sent, "Unsaved changes")
 
     page.context.set_offline(False)

@@ -1,7 +1,7 @@
 // @ts-check
 // Saving in the plan editor. The page stays in place, and text that the server doesn't have yet is kept as a draft.
 
-import { showStatus, UNREACHABLE } from "../lib/status.js";
+import { UNREACHABLE } from "../lib/status.js";
 import { DISCARD_QUESTION, filterDrafts } from "./draft-list.js";
 import { post } from "./requests.js";
 import { beforeReload } from "./sign-out.js";
@@ -52,7 +52,7 @@ export function trackText() {
 }
 
 /**
- * Say why a request was refused, with the buttons that resolve a conflict.
+ * Say why a request failed, with the buttons that resolve a conflict.
  * @param {{message: string, problems?: {field: string}[], saved_version?: number}} refusal
  */
 function showProblem({ message, problems, saved_version: savedVersion }) {
@@ -79,7 +79,7 @@ async function send(url, fields) {
     if (status === 409) cleanText = null; // The server no longer has the text that this page started with.
     showProblem(data);
   } catch {
-    showStatus(UNREACHABLE);
+    showProblem({ message: UNREACHABLE });
   }
   return null;
 }
