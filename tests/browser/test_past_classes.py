@@ -1,5 +1,6 @@
 """A class on a shared server: its show of hands, other computers, its end and its report."""
 
+import re
 import sqlite3
 from contextlib import closing
 from pathlib import Path
@@ -97,6 +98,20 @@ def test_a_students_page_that_slept_until_its_link_expired_says_so(sign_in, open
     student.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
 
     expect(student.get_by_text("it ended more than a day ago")).to_be_visible()
+
+
+def test_a_reports_link_asks_for_the_key_once_the_sign_in_has_run_out(sign_in):
+    page = open_vote(sign_in(errors=("status of 403",)), "5" * 32)
+    page.get_by_role("button", name="End the class", exact=True).click()
+    page.get_by_role("button", name="Yes, end the class").click()
+    page.wait_for_url("**/report")
+    page.context.clear_cookies(name=re.compile("sign_in|pass"))
+
+    page.reload()
+    page.get_by_label("Instructor key").fill(KEY)
+    page.keyboard.press("Enter")
+
+    expect(page.get_by_role("link", name="Download CSV")).to_be_visible()
 
 
 def test_a_class_that_nobody_ends_becomes_a_report_that_teach_lists_until_it_is_deleted(sign_in, server, violations):

@@ -36,6 +36,7 @@ from webapp.classroom.views._forms import (
     respond,
     start_class,
 )
+from webapp.http.errors import error_response
 from webapp.http.exceptions import BadRequestError
 from webapp.http.security import is_local_request
 from webapp.http.urls import link
@@ -50,7 +51,7 @@ bp.add_app_template_global(auth.is_class_laptop)
 bp.add_app_template_global(is_local_request)
 bp.add_app_template_global(service.next_sequence)
 
-PLAN_PAGE = re.compile(r"/teach/plans/[\w-]+(/present)?(\?[\w=&%+.-]*)?", re.ASCII)
+PLAN_OR_REPORT = re.compile(r"/teach/(plans/[\w-]+(/present)?|[\w-]+/report)(\?[\w=&%+.-]*)?", re.ASCII)
 MAX_HANDS = 1_000
 MAX_SITE_LENGTH = 200
 PAST_CLASSES_ON_TEACH = 5
@@ -101,14 +102,14 @@ def list_past_classes() -> str:
 
 @bp.post("/teach/sign-in")
 def sign_in() -> Response:
-    """Sign in with the instructor `key`, and go on to the page `next` if it's a plan."""
+    """Sign in with the instructor `key`, and go on to the page `next` if it's a plan or a report."""
     validate_form("key", "next")
     require_cookies("enter the key again", url_for(".index"))
     target = request.form.get("next", "")
     if not auth.sign_in(request.form.get("key", "")):
         problem = params.FieldError("key", "", "That isn't this server's instructor key", "the instructor key")
         raise BadRequestError([problem], "Sign in to teach", "classroom/sign_in.html", {"next": target}, 403)
-    return redirect(link(target) if PLAN_PAGE.fullmatch(target) else url_for(".index"), 303)
+    return redirect(link(target) if PLAN_OR_REPORT.fullmatch(target) else url_for(".index"), 303)
 
 
 @bp.get("/teach/link")
@@ -241,8 +242,12 @@ def pair(room_id: str) -> str | Response:
 
 
 @bp.get("/teach/<room_id>/report")
-def show_report(room_id: str) -> str:
-    room = _get_kept_room(room_id)
+def show_report(room_id: str) -> str | Response:
+    room = service.get_kept_room(room_id)
+    if not (auth.may_control(room) or auth.may_teach()):  # A report is kept for much longer than a sign-in lasts.
+        message = "Only the instructor of this class can open its report. Sign in to continue."
+        return error_response(403, "Forbidden", message, None, "classroom/sign_in.html", {"next": request.path})
+    _require_control(room)
     if auth.is_owner(room):
         service.identify_instructor()  # This renews the cookie, which has to last as long as the report.
     return render_template(
