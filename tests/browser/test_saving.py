@@ -316,6 +316,36 @@ def test_a_tab_that_slept_through_a_deletion_leaves_later_work_alone(visit):
     assert len(saved(page)["goals"]) == 1
 
 
+def test_a_quiz_tab_cannot_answer_the_attempt_that_follows_a_deletion(visit):
+    page, _ = visit("/quiz")
+    page.get_by_role("button", name="Start the quiz").click()
+    page.wait_for_url("**/quiz/1/1")
+
+    with page.expect_event("load"):
+        delete_progress(open_tab(page, "/glossary"))
+
+    # The reload can come before the server has deleted anything. The page then names the deleted learner.
+    owner = page.locator("meta[name=save-owner]")
+    assert not owner.count() or not owner.get_attribute("content").endswith(".")
+    assert page.context.cookies() == []
+
+
+def test_a_blank_prediction_is_refused_beside_its_field_and_not_as_a_failed_save(visit):
+    page, _ = visit("/quiz")
+    page.get_by_role("button", name="Start the quiz").click()
+    page.wait_for_url("**/quiz/1/1")
+    page.goto("/quiz/1/4")
+    field = page.get_by_label("Your prediction")
+
+    field.fill(" ")
+    page.get_by_role("button", name="Check answer").click()
+    assert field.evaluate("(field) => field.validationMessage") == "Type at least one line of output."
+
+    field.fill("1")
+    page.get_by_role("button", name="Check answer").click()
+    expect(page.get_by_test_id("feedback")).to_be_visible()
+
+
 def test_a_save_of_any_size_reaches_the_server_and_blocks_no_other(visit):
     page, _ = visit("/quiz")
     page.get_by_role("button", name="Start the quiz").click()

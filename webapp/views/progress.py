@@ -39,8 +39,6 @@ IMPORTED_BYTES = SharedRateLimit("imported files", period_s=3600, per_client=100
 MIN_IMPORT_COST_BYTES = 10_000  # Small files count as this much against IMPORTED_BYTES.
 # While the database is down, the error page for a live class reloads itself, so that the class resumes on its own.
 LIVE_ENDPOINTS = ("instructor.show", "student.show")
-# Scripts call these while the learner reads.
-BACKGROUND_ENDPOINTS = ("progress.save_place", "progress.mark_read", "progress.mark_solved")
 # What an import reports: entries skipped, answers that differed, and files of code that were added or set aside.
 COUNTS = ("skipped", "differed", "added", "aside")
 
@@ -63,7 +61,7 @@ def database_unavailable(error: DatabaseUnavailable) -> Response:
         title = "Not saved"
         outcome = "your change was not saved"
     message = f"The server can't reach its database, so {outcome}. The lessons still work. Try again in a moment."
-    if outbox.is_save() or (request.endpoint in BACKGROUND_ENDPOINTS and _is_fetch()):
+    if outbox.is_save():
         return jsonify(saved=False, message=message)  # A 503 would log a console error on every page.
     if request.method != "GET":
         return identity.private(errors.error_response(503, title, message))

@@ -56,6 +56,12 @@ function awaitFeedback() {
 /** @param {HTMLFormElement} form */
 const readFields = (form) => /** @type {Record<string, string>} */ (Object.fromEntries(new FormData(form)));
 
+// `required` lets spaces through. The server would refuse them, and that would look like a failed save.
+form?.querySelector(".quiz-prediction")?.addEventListener("input", ({ target }) => {
+  const field = /** @type {HTMLTextAreaElement} */ (target);
+  field.setCustomValidity(field.value.trim() ? "" : "Type at least one line of output.");
+});
+
 form?.addEventListener("submit", (event) => {
   const { waiting: _, ...answer } = readFields(form);
   if (attemptForm) {
@@ -77,3 +83,5 @@ if (waiting) {
 }
 // A link can hold someone else's answers, or deleted ones, so opening it only offers to save them.
 if (attemptForm && Number(attemptForm.dataset.answered) > countSent()) attemptForm.classList.remove("no-script-only");
+// Attempts are numbered from 1 again after a deletion, so this page would answer a different question of a new one.
+document.addEventListener("progress:deleted", () => location.reload());

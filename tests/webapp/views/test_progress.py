@@ -230,7 +230,6 @@ def test_without_the_database_lessons_work_and_writes_report_failure(client, dat
     database.path.write_bytes(b"not a database " * 500)
 
     assert {client.get(url).status_code for url in ("/", f"/{SECOND}", "/progress", "/quiz")} == {200}
-    assert client.post(f"/progress/read/{SECOND}", headers=JSON).json["saved"] is False
     assert {client.post(url).status_code for url in (f"/progress/read/{SECOND}", "/progress/delete")} == {503}
     assert client.get("/progress/export.json").status_code == 503
     assert client.get_cookie(cookie_name(client, "learner")) is not None
