@@ -13,18 +13,13 @@ from markupsafe import escape
 
 from lessons.authoring import params
 from webapp.classroom import crash_votes, locations, poll_questions
+from webapp.classroom.limits import MAX_CHARACTERS, MAX_INVALID_URLS, MAX_SLIDES, MAX_TEXT_BESIDE_RUN, MAX_TOTAL_STEPS
 from webapp.classroom.locations import InvalidLocationError, Location
 from webapp.classroom.models import Plan, PlanItem, PollQuestion
-from webapp.classroom.plan_syntax import MAX_SCREEN_CHARACTERS, Block, Directive, split_blocks
+from webapp.classroom.plan_syntax import MAX_SCREEN_CHARACTERS, Block, Directive, Omission, split_blocks
 from webapp.classroom.poll_questions import InvalidQuestionError
 from webapp.util.cache import cached
 
-MAX_CHARACTERS = 100_000
-MAX_ITEMS = 60
-MAX_TEXT_BESIDE_RUN = 240  # More would leave too little room for the diagram.
-# Checking a plan records every run, so it stops as soon as one of these is exceeded.
-MAX_TOTAL_STEPS = 20_000
-MAX_INVALID_URLS = 2  # Finding out that a URL is invalid can take a long run too.
 FRONT_MATTER = re.compile(r"---\r?\n[a-z_-]+:")
 
 
@@ -58,6 +53,11 @@ class CheckedPlan:
     opening: Block
     entries: list[PlanEntry] = field(default_factory=list)
     problems: list[params.FieldError] = field(default_factory=list)
+    left_out: list[Omission] = field(default_factory=list)
+
+    @property
+    def blocks(self) -> list[Block]:
+        return [self.opening, *(entry.block for entry in self.entries)]
 
     @property
     def minutes(self) -> int:
@@ -84,7 +84,7 @@ def parse(text: str) -> Plan:
         raise params.ValidationError(tuple(checked.problems))
     opening = checked.opening
     items = tuple(entry.item for entry in checked.entries if entry.item)
-    return Plan(opening.title, opening.notes_text, items, opening.html)
+    return Plan(opening.title, opening.notes_text, items, opening.html, opening.notes_html)
 
 
 def review(text: str) -> CheckedPlan:
@@ -137,8 +137,8 @@ def _check_outline(text: str, opening: Block, blocks: list[Block]) -> params.Fie
         return _problem(opening.questions[0].line_number, 'has a question on the opening screen. Put "---" above it')
     if not blocks:
         return _problem(len(text.splitlines()) + 1, 'must start the first slide, with a heading such as "## Welcome"')
-    if len(blocks) > MAX_ITEMS:
-        return _problem(blocks[MAX_ITEMS].line_number, f"takes the plan over {MAX_ITEMS} items")
+    if len(blocks) > MAX_SLIDES:
+        return _problem(blocks[MAX_SLIDES].line_number, f"takes the plan over {MAX_SLIDES} slides")
     return None
 
 
@@ -230,6 +230,7 @@ def _build_item(block: Block, location: Location, previous_title: str) -> PlanIt
         has_code=location.has_code,
         html=block.html or default_html,
         notes=block.notes_text,
+        notes_html=block.notes_html,
         exercise=location.exercise,
         goals=goals,
         rounds=rounds,

@@ -109,6 +109,8 @@ class PlanItem:
     goals: tuple[str, ...] = ()
     rounds: tuple[str, ...] = ()
     key_steps: dict[str, int] = field(default_factory=dict)
+    notes_html: str = ""  # Shown instead of `notes`, unless they are plain text.
+    is_title_shown: bool = True  # A deck's slide that doesn't start with a heading has a title only in lists.
 
     @property
     def last_step(self) -> int:
@@ -149,6 +151,7 @@ class Plan:
     notes: str
     items: tuple[PlanItem, ...]
     html: str = ""
+    notes_html: str = ""
 
     @property
     def minutes(self) -> int:
