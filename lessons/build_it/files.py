@@ -19,14 +19,14 @@ from traceback import walk_stack
 from types import FrameType
 from typing import Any
 
-from lessons.build_it.program import FILENAME, NO_FILES, Program
+from lessons.build_it.program import FILENAME, NO_FILES, CodeError, Program, current_line
 
 Function = Callable[..., Any]
 Replacement = tuple[object, str, Function]
 """The owner and the name of a function, and its stand-in, which takes the real function and then its arguments."""
 
 FILE_MODULES = {"os", "genericpath", "ntpath", "posixpath", "pathlib", "codecs", "configparser", "glob", "shutil"}
-"""These look at a file because their caller asks. Other modules, such as `zoneinfo`, have files of their own."""
+"""These look at a file because their caller asks. Other modules, such as `linecache`, have files of their own."""
 WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT
 
 
@@ -38,6 +38,8 @@ class Files:
         self._written: set[str] = set()
         self._inspected: set[str] = set()
         """In both sets, `folder/*` stands for the list of a folder's files."""
+        self._folders: dict[str, int | None] = {}
+        """The folders that the file's functions have created, each with the line that first did."""
         if "tempfile" in program.words:
             tempfile.gettempdir()  # Its first call writes a file, to test the folder.
 
@@ -57,6 +59,12 @@ class Files:
         yield os, "scandir", self._list
         yield sqlite3, "connect", self._connect
 
+    def refuse_unused_folders(self) -> None:
+        """Raise CodeError if a function has created a folder and put no log in it. Such a folder is itself state."""
+        for folder, line in self._folders.items():
+            if not any(path.startswith(folder + os.sep) for path in self._written):
+                raise CodeError(NO_FILES, line)
+
     def _open(self, real: Function, file: Any, mode: str = "r", *args: Any, **kwargs: Any) -> Any:
         if not _is_path(file) or not set(mode) & set("wax+"):
             return self._inspect(real, file, mode, *args, **kwargs)
@@ -67,18 +75,18 @@ class Files:
         return real(os.devnull, mode, *args, **kwargs)
 
     def _open_descriptor(self, real: Function, path: Any, flags: int, *args: Any, **kwargs: Any) -> Any:
-        if flags & WRITE_FLAGS:
+        if flags & WRITE_FLAGS and _is_path(path):
             self._program.refuse(NO_FILES)
         return self._inspect(real, path, flags, *args, **kwargs)
 
-    def _make_folder(self, real: Function, *args: Any, **kwargs: Any) -> None:
-        """Let the top level ask for a folder for its log. A folder that a later call creates is state."""
+    def _make_folder(self, real: Function, path: Any, *args: Any, **kwargs: Any) -> None:
+        """Create nothing. The top level can ask for any folder, because its log may never be needed."""
         codes = (frame.f_code for frame, _ in walk_stack(sys._getframe()))
         if not any(code.co_filename == FILENAME and code.co_name == "<module>" for code in codes):
-            self._program.refuse(NO_FILES)
+            self._folders.setdefault(abspath(os.fsdecode(path)), current_line())
 
     def _inspect(self, real: Function, path: Any, *args: Any, **kwargs: Any) -> Any:
-        if not _is_path(path):
+        if not _is_path(path) or _is_time_zone(path):
             return real(path, *args, **kwargs)
         callers = _list_callers()
         if "logging.handlers" in callers[:1]:  # A handler that rotates its file should find the one that it opened.
@@ -114,6 +122,12 @@ class Files:
 def _is_path(file: object) -> bool:
     """Return whether an argument names a file, as opposed to a descriptor or the null device."""
     return isinstance(file, str | bytes | os.PathLike) and os.fsdecode(file) != os.devnull
+
+
+def _is_time_zone(path: Any) -> bool:
+    """Return whether a path is in `zoneinfo`'s data. It opens those files from C, so it isn't among the callers."""
+    folders = getattr(sys.modules.get("zoneinfo"), "TZPATH", ())
+    return any(os.fsdecode(path).startswith(folder + os.sep) for folder in folders)
 
 
 def _is_real_file(path: Any, read_status: Function = os.stat) -> bool:

@@ -41,14 +41,16 @@ def enforce_refusals(program: Program) -> Iterator[None]:
 
     Raises CodeError at its end if anything was refused.
     """
+    files = Files(program)
     with use_utc(), ExitStack() as stack:
-        for owner, name, stand_in in [*_list_refusals(program), *Files(program).list_replacements()]:
+        for owner, name, stand_in in [*_list_refusals(program), *files.list_replacements()]:
             if hasattr(owner, name):
                 stack.enter_context(_replace(owner, name, stand_in))
         yield
         if program.may_have_finalizers:  # A full collection is too slow to do for every file.
             gc.collect()
     program.raise_if_refused()
+    files.refuse_unused_folders()
 
 
 @contextmanager

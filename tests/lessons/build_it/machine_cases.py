@@ -75,6 +75,11 @@ ALLOWED = {
         "if not os.path.exists('logs'): os.makedirs('logs/shop')",
         "with open('logs/shop/sent.txt', 'a') as log: print(order, file=log, flush=True); os.fsync(log.fileno())",
     ),
+    "log whose writer creates its folder": (
+        "",
+        "if not os.path.exists('logs'): os.makedirs('logs/shop', exist_ok=True)\nopen('logs/shop/a', 'a').close()",
+    ),
+    "null device": ("", "os.close(os.open(os.devnull, os.O_RDWR))"),
     "log in the temporary folder": ("", "Path(tempfile.gettempdir(), 'shop.log').write_text('Sent')"),
     "traceback": ("import traceback", "traceback.format_stack()"),
     "late import": ("", "import colorsys"),

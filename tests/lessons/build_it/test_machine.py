@@ -2,8 +2,10 @@
 
 import builtins
 import os
+import subprocess
 import sys
 import time
+import zoneinfo
 from pathlib import Path
 
 import pytest
@@ -12,6 +14,7 @@ from lessons.build_it import program
 from lessons.build_it.report import check
 from lessons.build_it.rounds import ROUNDS
 from tests.lessons.build_it.machine_cases import CASES, FILES, REFUSED, check_case, write_design
+from webapp.cli.grading import PACKAGE_ROOT
 from webapp.stage.export import report_data, report_lines
 
 pytestmark = pytest.mark.filterwarnings("ignore::ResourceWarning")
@@ -38,6 +41,18 @@ def test_a_file_that_is_already_there_changes_no_verdict_and_stays_as_it_is():
     assert check(write_design("", REFUSED["text file"][1]), ROUNDS[0]).story.startswith(FILES)
     assert check(write_design("open('sent', 'w').close()", "pass"), ROUNDS[0]).status == "passed"
     assert Path("sent").read_text() == "mine"
+
+
+@pytest.mark.skipif("Africa/Lagos" not in zoneinfo.available_timezones(), reason="needs time zone data")
+def test_a_time_zone_can_be_loaded_although_files_are_hidden():
+    source = write_design("from zoneinfo import ZoneInfo", "datetime.datetime.now(ZoneInfo.no_cache('Africa/Lagos'))")
+    # `zoneinfo` keeps the `open` that it finds when it's imported, so this needs a Python that hasn't imported it.
+    Path("checkout.py").write_text(source)
+    command = [sys.executable, "-m", "webapp.cli", "check", "checkout.py", "--round", "1"]
+
+    result = subprocess.run(command, capture_output=True, text=True, env=os.environ | {"PYTHONPATH": str(PACKAGE_ROOT)})
+
+    assert result.stdout.startswith("Round 1 passed"), result.stdout
 
 
 def test_the_caller_keeps_its_files_during_a_check_and_its_time_zone_afterward():
