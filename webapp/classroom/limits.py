@@ -6,3 +6,11 @@ MAX_TEXT_BESIDE_RUN = 240  # In characters. More would leave too little room for
 # Checking a plan records every run, so it stops as soon as one of these is exceeded.
 MAX_TOTAL_STEPS = 20_000
 MAX_INVALID_URLS = 2  # Finding out that a URL is invalid can take a long run too.
+
+MAX_TEXT_BYTES = 4 * MAX_CHARACTERS + 3  # In UTF-8, with a byte order mark.
+MAX_IMAGE_BYTES = 10 * 2**20
+MAX_DECK_BYTES = 100 * 2**20  # A plan's images together, and what a zip unpacks to. See also docs/deploy/nginx.conf.
+MAX_ZIP_FILES = 50_000
+# A small file can have any number of pixels.
+MAX_IMAGE_PIXELS = 80_000_000
+MAX_ANIMATION_PIXELS = 2_000_000_000  # In all its frames together.

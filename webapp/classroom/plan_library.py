@@ -5,6 +5,7 @@ built-in plans and the chapters are public.
 """
 
 import secrets
+from collections.abc import Mapping
 from functools import cache
 
 from flask import current_app
@@ -13,7 +14,7 @@ from werkzeug.exceptions import Forbidden, NotFound
 from lessons.catalog import contents, excerpts
 from webapp.classroom import auth, chapter_plans, service
 from webapp.classroom.lesson_plans import read_plan_file
-from webapp.classroom.repository import saved_plans
+from webapp.classroom.repository import images, saved_plans
 from webapp.classroom.repository.saved_plans import SavedPlan
 from webapp.db.extension import get_database
 
@@ -93,8 +94,10 @@ def list_saved(instructor: str | None) -> list[SavedPlan]:
         return saved_plans.list_plans(connection, instructor)
 
 
-def save(plan: SavedPlan, *, is_new: bool) -> int:
+def save(plan: SavedPlan, image_ids: Mapping[str, str], *, is_new: bool) -> int:
     """Store a plan, even with mistakes, and return its version. Raises Forbidden and saved_plans.StalePlanError.
+
+    `image_ids` has the images in its text, by path.
 
     A plan that `is_new` to its editor goes in this browser's list even if it's already stored. The response to that
     earlier save was lost, perhaps with the only copy of the token that it was listed under.
@@ -104,6 +107,7 @@ def save(plan: SavedPlan, *, is_new: bool) -> int:
     with get_database().transaction(write=True) as connection:
         connection.checkpoint_on_commit()
         version = saved_plans.save(connection, plan, instructor, service.now())
+        images.set_for_plan(connection, plan.id, image_ids, service.now())
         if is_new:
             saved_plans.assign(connection, plan.id, instructor)
         return version
@@ -113,6 +117,8 @@ def delete(plan_id: str, version: int) -> None:
     """Delete a saved plan that was read at `version`. Raises saved_plans.StalePlanError."""
     with get_database().transaction(write=True) as connection:
         saved_plans.delete(connection, plan_id, version)
+    images.delete_unused(get_database(), service.now())
+    get_database().erase_deleted()
 
 
 def require_instructor(grace_s: int = 0) -> None:

@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 from flask import render_template
 from markupsafe import Markup
 
-from webapp.classroom import crash_votes, lesson_plans, limits, locations, plan_syntax
+from webapp.classroom import crash_votes, image_access, image_omissions, lesson_plans, limits, locations, plan_syntax
 from webapp.classroom.lesson_plans import PlanEntry
 from webapp.classroom.models import CrashRun
 
@@ -20,14 +20,19 @@ class Toggle:
     line: str
 
 
-def render_preview(text: str) -> Markup:
-    """Render the preview of a plan, with its mistakes and the comments that it ignores."""
+def render_preview(text: str, *plan_names: str) -> Markup:
+    """Render the preview of a plan, with its mistakes and the comments that it ignores.
+
+    Its images are looked for in the plans with these names.
+    """
     functions = {"list_steps": list_steps, "list_questions": list_questions, "render_stage": locations.render_stage}
     review = lesson_plans.review(text)
+    review.left_out += image_omissions.list_omissions(review.blocks, *plan_names)
     comments = plan_syntax.find_ignored_comments(text[: limits.MAX_CHARACTERS])
     lines_with_mistakes = {problem.field for problem in review.problems}
     ignored = {number: comment for number, comment in comments.items() if f"line {number}" not in lines_with_mistakes}
-    return Markup(render_template("classroom/_preview.html", review=review, ignored_comments=ignored, **functions))
+    html = render_template("classroom/_preview.html", review=review, ignored_comments=ignored, **functions)
+    return image_access.show_plan_images(html, *plan_names)
 
 
 def list_steps(entry: PlanEntry) -> list[Toggle]:

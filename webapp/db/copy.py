@@ -6,6 +6,7 @@ from webapp.db.base import Connection, Database
 from webapp.db.sqlite import SQLiteDatabase
 
 BATCH_ROWS = 1_000
+BINARY_BATCH_ROWS = 5  # A row with an image can have many megabytes.
 SKIPPED_TABLES = {"schema_migrations", "rate_limits"}
 
 
@@ -46,14 +47,16 @@ def _tables_in_dependency_order(reader: Connection) -> list[str]:
 
 
 def _copy_table(reader: Connection, writer: Connection, table: str) -> int:
-    names = [name for (name,) in reader.execute("SELECT name FROM pragma_table_info(?)", (table,))]
+    types = dict(reader.execute("SELECT name, type FROM pragma_table_info(?)", (table,)).fetchall())
+    names = list(types)
+    batch_rows = BINARY_BATCH_ROWS if "BYTEA" in types.values() else BATCH_ROWS
     columns = ", ".join(f'"{name}"' for name in names)
     select = f'SELECT rowid, {columns} FROM "{table}" WHERE rowid > ? ORDER BY rowid LIMIT ?'
     placeholders = ", ".join("?" for _ in names)
     insert = f'INSERT INTO "{table}" ({columns}) VALUES ({placeholders})'
     count = 0
     last_rowid = -1
-    while rows := reader.execute(select, (last_rowid, BATCH_ROWS)).fetchall():
+    while rows := reader.execute(select, (last_rowid, batch_rows)).fetchall():
         writer.executemany(insert, [values for _rowid, *values in rows])
         count += len(rows)
         last_rowid = rows[-1][0]

@@ -55,6 +55,11 @@ def allow_inline_script(app: Flask, source: str) -> Markup:
     return Markup(f"<script>{source}</script>")
 
 
+def allow_outside_images() -> None:
+    """Let the current page show images from other hosts and from data: URLs, which instructors' slides can have."""
+    g.may_show_outside_images = True
+
+
 def is_local_request() -> bool:
     """Return whether the current request appears to come directly from the server's own machine.
 
@@ -100,6 +105,8 @@ def _add_security_headers(response: Response) -> Response:
     embeddable = g.get("may_be_framed", False)
     policy = dict(CONTENT_SECURITY_POLICY)
     policy["script-src"] = " ".join([policy["script-src"], *current_app.extensions.get("script_hashes", [])])
+    if g.get("may_show_outside_images", False):
+        policy["img-src"] += " https: data:"
     if embeddable:
         del policy["frame-ancestors"]  # Even "*" would block slides that are opened from disk, or in a sandbox.
     elif g.get("may_be_framed_by_us", False):

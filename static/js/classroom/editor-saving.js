@@ -74,7 +74,7 @@ function showProblem({ message, problems, saved_version: savedVersion }) {
  */
 async function send(url, fields) {
   try {
-    const { ok, status, data } = await post(url, { version, ...fields }, { timeoutMs: TIMEOUT_MS });
+    const { ok, status, data } = await post(url, { version, ...fields }, { timeoutMs: TIMEOUT_MS, multipart: true });
     if (ok) return data;
     if (status === 409) cleanText = null; // The server no longer has the text that this page started with.
     showProblem(data);

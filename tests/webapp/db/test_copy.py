@@ -2,6 +2,7 @@ from contextlib import closing
 
 import pytest
 
+from webapp.classroom.repository import images, saved_plans
 from webapp.db import DatabaseUnavailable, copy
 from webapp.db.connect import open_database
 from webapp.db.copy import CopyError, copy_database
@@ -45,6 +46,23 @@ def test_the_copy_has_all_progress_and_the_signing_key(source, database, databas
     assert counts["learners"] == 5
     assert [progress(database, token) for token in tokens] == [progress(source, token) for token in tokens]
     assert open_database(database_url).secret_key() == key
+
+
+def test_the_copy_has_every_plans_images(source, database):
+    image_ids = {f"{number}.png": str(number) for number in range(copy.BINARY_BATCH_ROWS + 1)}
+    scaled = images.ScaledImage("image/webp", b"\0\xfe")
+    with source.transaction(write=True) as connection:
+        for image_id in image_ids.values():
+            images.add(connection, image_id, b"\0\xff", scaled, now=0)
+        saved_plans.save(connection, saved_plans.SavedPlan("plan", "# Queues"), "instructor", now=0)
+        images.set_for_plan(connection, "plan", image_ids, now=0)
+
+    copy_database(source, database)
+
+    with database.transaction() as connection:
+        assert images.list_for_plan(connection, "plan") == image_ids
+        assert images.find_original(connection, "5") == b"\0\xff"
+        assert images.find_scaled(connection, "5") == scaled
 
 
 def test_new_rows_can_be_added_after_the_copy(source, database):

@@ -6,7 +6,7 @@ same report can be built. Only its instructor and `queue-lab prune` delete a cla
 
 from dataclasses import dataclass
 
-from webapp.classroom.repository import activities, polls, rooms
+from webapp.classroom.repository import activities, images, polls, rooms
 from webapp.classroom.repository.rooms import DAY_S
 from webapp.db import Connection, Database
 
@@ -58,7 +58,7 @@ def count_idle(database: Database, since: int) -> IdleCounts:
 
 
 def prune(database: Database, since: int, now: int) -> IdleCounts:
-    """Delete what `count_idle` counts, and archive every other class whose links have expired."""
+    """Delete what `count_idle` counts with its images, and archive every other class whose links have expired."""
     with database.transaction(write=True) as connection:
         # A plan from before its use was recorded may have been presented yesterday, so its idle time starts now.
         connection.execute("UPDATE saved_plans SET used_at = ? WHERE used_at IS NULL", (now,))
@@ -68,6 +68,7 @@ def prune(database: Database, since: int, now: int) -> IdleCounts:
     )
     while archive_expired(database, now, BATCH_SIZE):
         pass
+    images.delete_unused(database, now)
     database.erase_deleted()
     return deleted
 

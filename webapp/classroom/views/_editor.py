@@ -6,7 +6,7 @@ from flask import request, url_for
 from werkzeug.exceptions import ServiceUnavailable, TooManyRequests
 
 from lessons.authoring import params
-from webapp.classroom import auth, lesson_plans, plan_library, poll_questions
+from webapp.classroom import auth, deck_files, lesson_plans, plan_library, poll_questions
 from webapp.classroom.models import Plan
 from webapp.classroom.preview import render_preview
 from webapp.classroom.repository.saved_plans import SavedPlan
@@ -30,10 +30,20 @@ def build_context(plan: SavedPlan) -> dict[str, Any]:
     if auth.may_teach():
         context["plan_title"] = lesson_plans.summarize(plan.text).title
         try:
-            context["preview"] = render_preview(plan.text)
+            context["preview"] = render_preview(plan.text, *list_image_sources(plan.id))
         except (ServiceUnavailable, TooManyRequests) as error:  # The instructor must still be able to reach the text.
             context["preview"] = f"There is no preview right now. {error.description}"
     return context
+
+
+def read_text() -> str:
+    """Return the form's `plan`."""
+    return deck_files.normalize_text(request.form.get("plan", ""))
+
+
+def list_image_sources(plan_id: str) -> tuple[str, str]:
+    """Return the names of the plans whose images the editor's text can use: its own, and the one it's a `copy` of."""
+    return plan_id, request.args.get("copy", "")
 
 
 def _editor_url(plan: SavedPlan) -> str:

@@ -9,10 +9,12 @@ from werkzeug.exceptions import RequestTimeout
 
 from lessons.authoring import params
 from webapp.classroom import auth, service
+from webapp.classroom.limits import MAX_TEXT_BYTES
 from webapp.classroom.models import Plan
 from webapp.http.connection import has_client_left
 from webapp.http.errors import error_response
 from webapp.http.exceptions import BadRequestError
+from webapp.http.limits import allow_large_body
 from webapp.http.urls import link
 
 MAX_INTEGER = 999_999_999
@@ -62,6 +64,11 @@ def require_cookies(next_step: str, back_url: str, **query: str) -> None:
     abort(error_response(403, "Cookies are blocked", message, context={"back": back_url}))
 
 
+def allow_plan_text() -> None:
+    """Make room for the longest plan. The editor sends a multipart form, which doesn't percent-encode its text."""
+    allow_large_body(MAX_TEXT_BYTES + 10_000, max_field_bytes=MAX_TEXT_BYTES)
+
+
 def refuse_abandoned_write() -> None:
     """Raise RequestTimeout for a POST that nobody is waiting for, because it has probably been sent again elsewhere.
 
@@ -89,9 +96,9 @@ def read_flag(name: str) -> bool | None:
     return read_choice(name, ("1", "0")) == "1"
 
 
-def start_class(plan: Plan, saved_plan_id: str | None = None) -> Response:
+def start_class(plan: Plan, image_ids: Mapping[str, str], saved_plan_id: str | None = None) -> Response:
     """Open a room, and respond with the URLs of the instructor's windows."""
-    room_id = service.open_room(plan, service.identify_instructor(), saved_plan_id)
+    room_id = service.open_room(plan, image_ids, service.identify_instructor(), saved_plan_id)
     urls = {view: url_for("instructor.show", room_id=room_id, view=view) for view in VIEWS}
     return respond(urls["speaker"], id=room_id, urls=urls)
 

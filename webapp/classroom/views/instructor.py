@@ -12,8 +12,11 @@ from lessons.authoring import params
 from webapp.classroom import (
     auth,
     flow,
+    image_access,
+    image_tags,
     join_links,
     lesson_plans,
+    plan_images,
     plan_library,
     poll_questions,
     rendering,
@@ -47,6 +50,7 @@ bp = Blueprint("instructor", __name__)
 bp.before_request(refuse_abandoned_write)
 bp.after_request(identity.private)
 bp.add_app_template_filter(poll_questions.format_text, "poll_text")
+bp.add_app_template_filter(image_tags.remove, "without_images")
 bp.add_app_template_global(auth.is_class_laptop)
 bp.add_app_template_global(is_local_request)
 bp.add_app_template_global(service.next_sequence)
@@ -156,7 +160,7 @@ def open_room() -> Response:
     text = plan_library.read_text(name) if name else request.form.get("plan", "")
     saved = plan_library.get_saved(name) if plan_library.is_saved_id(name) else None
     plan = parse_or_show_editor(saved or plan_library.create_draft(text))
-    return start_class(plan, saved.id if saved else None)
+    return start_class(plan, plan_images.find_for_text(text, name), saved.id if saved else None)
 
 
 @bp.get("/teach/<room_id>/<any(speaker, projector, remote):view>")
@@ -250,13 +254,14 @@ def show_report(room_id: str) -> str | Response:
     _require_control(room)
     if auth.is_owner(room):
         service.identify_instructor()  # This renews the cookie, which has to last as long as the report.
-    return render_template(
+    html = render_template(
         "classroom/report.html",
         room=room,
         joined=service.count_joined(room),
         reports=service.get_report(room),
         is_yours=auth.may_delete(room),
     )
+    return image_access.show_class_images(html, room)
 
 
 @bp.post("/teach/<room_id>/delete")
@@ -286,7 +291,8 @@ def handout(room_id: str) -> str:
     if not site.startswith(("http://", "https://")) or len(site) > MAX_SITE_LENGTH:
         allowed = f"a URL such as https://lab.example.org, with at most {MAX_SITE_LENGTH} characters"
         raise BadRequestError([params.invalid_value("site", site, allowed, "Queue Lab URL")])
-    return render_template("classroom/handout.html", plan=room.plan, site=site, qr_svg=join_links.qr_svg)
+    html = render_template("classroom/handout.html", plan=room.plan, site=site, qr_svg=join_links.qr_svg)
+    return image_access.show_class_images(html, room)
 
 
 def _listed_instructor() -> str | None:

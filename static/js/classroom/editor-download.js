@@ -1,0 +1,43 @@
+// @ts-check
+// Downloading the text in the plan editor, saved or not.
+
+import { showStatus } from "../lib/status.js";
+import { readTitle } from "./plan-drafts.js";
+import { toMultipart } from "./requests.js";
+
+const MAX_NAME_LENGTH = 60;
+
+/**
+ * Resolve to a zip of the plan and its images, or to null if it has none.
+ * @param {string} text
+ * @param {string} url
+ */
+async function fetchZip(text, url) {
+  if (!/!\[|<img/i.test(text)) return null;
+  try {
+    const response = await fetch(url, { method: "POST", body: toMultipart({ plan: text }) });
+    if (!response.ok) throw new Error(response.statusText);
+    return response.headers.get("Content-Type") === "application/zip" ? await response.blob() : null;
+  } catch {
+    showStatus("The server didn't send the images, so this download has only the text.");
+    return null;
+  }
+}
+
+/**
+ * Save a plan as a file. Only a zip is made by the server, so the text can be rescued when the server is down.
+ * @param {string} text
+ * @param {string} url Where the server makes a zip.
+ */
+export async function download(text, url) {
+  const zip = await fetchZip(text, url);
+  const words = readTitle(text)
+    .toLowerCase()
+    .match(/[\p{L}\p{M}\p{N}]+/gu);
+  const stem = [...(words?.join("-") ?? "plan")].slice(0, MAX_NAME_LENGTH).join("");
+  const link = document.createElement("a");
+  link.href = URL.createObjectURL(zip ?? new Blob([text], { type: "text/markdown" }));
+  link.download = `${stem}.${zip ? "zip" : "md"}`;
+  link.click();
+  URL.revokeObjectURL(link.href);
+}

@@ -1,0 +1,55 @@
+// @ts-check
+// Uploading a plan. The page stays in place, so that a zip can be sent again with a choice of its Markdown files.
+
+import { UNREACHABLE } from "../lib/status.js";
+
+const find = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
+const form = /** @type {HTMLFormElement} */ (find("#upload"));
+const input = /** @type {HTMLInputElement} */ (find("#plan-file"));
+const select = /** @type {HTMLSelectElement} */ (find("#markdown"));
+const progress = find("#upload-progress");
+const problem = find("#upload-problem");
+
+/** @param {string} message */
+function showProblem(message) {
+  problem.hidden = !message;
+  problem.textContent = message;
+}
+
+/** @param {string[]} names */
+function offerChoice(names) {
+  select.replaceChildren(select.options[0], ...names.map((name) => new Option(name, name)));
+  select.value = "";
+  select.disabled = find("#upload-choice").hidden = names.length === 0;
+}
+
+async function upload() {
+  try {
+    const headers = { Accept: "application/json" };
+    const response = await fetch(form.action, { method: "POST", body: new FormData(form), headers });
+    const data = await response.json();
+    if (response.ok) return location.assign(data.location);
+    if (!data.markdown_names) return showProblem(`${data.message.replace(/\.$/, "")}.`);
+    offerChoice(data.markdown_names);
+    select.focus();
+  } catch {
+    // A browser also refuses to send a file that has changed since it was chosen.
+    showProblem(`${UNREACHABLE} If you have changed the file, choose it again.`);
+  }
+}
+
+input.addEventListener("change", () => {
+  offerChoice([]);
+  showProblem("");
+});
+form.addEventListener("submit", async (event) => {
+  event.preventDefault();
+  if (progress.textContent) return;
+  if ((input.files?.[0].size ?? 0) > Number(form.dataset.maxBytes)) {
+    return showProblem(`The file must be at most ${form.dataset.maxSize}.`);
+  }
+  showProblem("");
+  progress.textContent = "Uploading…";
+  await upload();
+  progress.textContent = "";
+});

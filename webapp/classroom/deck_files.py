@@ -1,0 +1,163 @@
+"""Read a deck's text and images from its folder, which is on disk or in a zip. No path leads out of the folder."""
+
+import io
+import posixpath
+import unicodedata
+import zipfile
+import zlib
+from collections.abc import Iterator
+from contextlib import suppress
+from pathlib import Path, PurePosixPath
+from typing import IO
+from urllib.parse import unquote
+
+from webapp.classroom.limits import MAX_CHARACTERS, MAX_DECK_BYTES, MAX_TEXT_BYTES, MAX_ZIP_FILES
+
+MARKDOWN_SUFFIXES = (".md", ".markdown")
+MAX_PATH_LENGTH = 500
+TOOL_FOLDERS = ("node_modules", "__MACOSX")
+NOT_TEXT = "must be a plan saved as plain text (UTF-8)"
+TOO_LONG = f"must be a plan of at most {MAX_CHARACTERS:,} characters"
+DAMAGED = f"{NOT_TEXT}, or a zip that isn't damaged"
+
+_ZIP_ERRORS = (zipfile.BadZipFile, zlib.error, EOFError, OSError, ValueError, NotImplementedError, OverflowError)
+_ENCRYPTED_FLAG = 0x1
+_UTF8_NAME_FLAG = 0x800
+
+
+class DeckFileError(ValueError):
+    """A file can't be used. The message continues a sentence that starts with the file's name."""
+
+
+def format_size(size_bytes: int) -> str:
+    """Return a limit in the form that messages use, such as "10 MB"."""
+    return f"{size_bytes // 2**20} MB"
+
+
+def normalize_path(source: str) -> str | None:
+    """Return the path that an image's `src` refers to, in one spelling, or None if it can't be a file's."""
+    address = source.strip().partition("#")[0].partition("?")[0]
+    path = unicodedata.normalize("NFC", unquote(address)).replace("\\", "/")
+    is_url = path.startswith("//") or ":" in path.partition("/")[0]
+    if is_url or not 0 < len(path) <= MAX_PATH_LENGTH or "\0" in path:
+        return None
+    return posixpath.normpath(path)
+
+
+def read_text(file: IO[bytes]) -> str:
+    """Return the text of a plan's file. Raises DeckFileError."""
+    data = file.read(MAX_TEXT_BYTES + 1)
+    if len(data) > MAX_TEXT_BYTES:
+        raise DeckFileError(TOO_LONG)
+    try:
+        text = data.decode("utf-8-sig")
+    except UnicodeDecodeError:
+        raise DeckFileError(NOT_TEXT) from None
+    if not text.strip() or "\0" in text:
+        raise DeckFileError(NOT_TEXT)
+    text = normalize_text(text)
+    if len(text) > MAX_CHARACTERS:
+        raise DeckFileError(TOO_LONG)
+    return text
+
+
+def normalize_text(text: str) -> str:
+    """Return a plan's text as it's stored, whatever its line ends."""
+    return text.replace("\r\n", "\n").replace("\r", "\n").replace("\0", "\ufffd")
+
+
+def find_beside(plan_file: Path, path: str) -> Path | None:
+    """Return the file that a plan on disk means by a path, unless it's missing or outside the plan's folder."""
+    folder = plan_file.absolute().parent.resolve()
+    for candidate in _list_candidates(path, ""):
+        with suppress(OSError, RuntimeError):  # The name may be too long, or a loop of links.
+            file = (folder / candidate).resolve()
+            if file.is_relative_to(folder) and file.is_file():
+                return file
+    return None
+
+
+def _list_candidates(path: str, folder: str) -> Iterator[str]:
+    """Yield the files that a path can mean in a Markdown file in `folder`, which is relative to the deck's folder."""
+    if not path.startswith("/"):
+        yield posixpath.normpath(posixpath.join(folder, path))
+        return
+    for root in (PurePosixPath(folder), *PurePosixPath(folder).parents):
+        yield str(root / "public" / path[1:])
+        yield str(root / path[1:])
+
+
+def lay_out_zip(markdown_name: str, paths: list[str]) -> tuple[str, dict[str, str]]:
+    """Return where a plan's text goes in a zip, and where each of its images goes, so that `ZipDeck` finds them."""
+    depth = max((path.split("/").count("..") for path in paths), default=0)
+    folder = "plan/" * depth  # This keeps "../logo.png" inside the zip.
+    return folder + markdown_name, {path: next(_list_candidates(path, folder)) for path in paths}
+
+
+def is_zip(file: IO[bytes]) -> bool:
+    """Return whether a file starts like a zip, and rewind it."""
+    start = file.read(4)
+    file.seek(0)
+    return start in (b"PK\x03\x04", b"PK\x05\x06")
+
+
+class ZipDeck:
+    """A zip of a deck's folder. Nothing is unpacked until it's asked for, and never to disk. Raises DeckFileError."""
+
+    def __init__(self, file: IO[bytes]) -> None:
+        # Python reads the whole list of files at once, so count the signatures of its entries first.
+        if sum(chunk.count(b"PK\x01\x02") for chunk in iter(lambda: file.read(2**20), b"")) > MAX_ZIP_FILES:
+            raise DeckFileError(f"must have at most {MAX_ZIP_FILES:,} files. Leave out folders such as node_modules")
+        try:
+            self._archive = zipfile.ZipFile(file)
+        except _ZIP_ERRORS:
+            raise DeckFileError(DAMAGED) from None
+        entries = {_read_name(entry): entry for entry in self._archive.infolist() if not entry.filename.endswith("/")}
+        self._entries = {name: entry for name, entry in entries.items() if not name.startswith(("/", "../"))}
+        # Windows and macOS ignore case, so a deck that works there may have it wrong.
+        self._by_folded_name = {name.casefold(): entry for name, entry in self._entries.items()}
+        own_names = [name for name in self._entries if not _belongs_to_a_tool(name)]
+        self.markdown_names = sorted(name for name in own_names if name.lower().endswith(MARKDOWN_SUFFIXES))
+        # The room to spare is for the text of a plan whose images are at the limit.
+        if sum(self._entries[name].file_size for name in own_names) > MAX_DECK_BYTES + MAX_TEXT_BYTES:
+            raise DeckFileError(f"must unpack to at most {format_size(MAX_DECK_BYTES)}")
+
+    def find(self, markdown_name: str, path: str) -> zipfile.ZipInfo | None:
+        """Return the file that one of the Markdown files means by a path, if the zip has it."""
+        for name in _list_candidates(path, posixpath.dirname(markdown_name)):
+            if entry := self._entries.get(name) or self._by_folded_name.get(name.casefold()):
+                return entry
+        return None
+
+    def read_markdown(self, name: str) -> str:
+        """Return the text of one of `markdown_names`."""
+        data = self.read(self._entries[name], MAX_TEXT_BYTES + 1)
+        try:
+            return read_text(io.BytesIO(data))
+        except DeckFileError as error:
+            raise DeckFileError(f'has "{name}", which {error}') from None
+
+    def read(self, entry: zipfile.ZipInfo, max_bytes: int) -> bytes:
+        """Unpack at most `max_bytes` of a file."""
+        if entry.flag_bits & _ENCRYPTED_FLAG:
+            raise DeckFileError("must be a zip without a password")
+        # For the other methods, Python unpacks everything that it has read, however much that is.
+        if entry.compress_type not in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):
+            raise DeckFileError("must be a zip with the standard compression (Deflate)")
+        try:
+            with self._archive.open(entry) as file:
+                return file.read(max_bytes)
+        except _ZIP_ERRORS:
+            raise DeckFileError(DAMAGED) from None
+
+
+def _read_name(entry: zipfile.ZipInfo) -> str:
+    name = entry.filename
+    if not entry.flag_bits & _UTF8_NAME_FLAG:
+        with suppress(UnicodeError):  # macOS writes names in UTF-8 without setting the flag that says so.
+            name = name.encode("cp437").decode()
+    return posixpath.normpath(unicodedata.normalize("NFC", name).replace("\\", "/"))
+
+
+def _belongs_to_a_tool(name: str) -> bool:
+    return any(part.startswith(".") or part in TOOL_FOLDERS for part in name.split("/"))

@@ -1,0 +1,173 @@
+"""Uploading and downloading plans and their images."""
+
+import io
+import tempfile
+import unicodedata
+import zipfile
+from collections.abc import Mapping
+from typing import IO, NoReturn
+from urllib.parse import quote
+
+from flask import Blueprint, Response, abort, jsonify, redirect, request, send_file, url_for
+from werkzeug.exceptions import RequestEntityTooLarge
+from werkzeug.wrappers import Response as BaseResponse
+
+from lessons.authoring import params
+from webapp.classroom import auth, deck_files, image_scaling, lesson_plans, plan_images, plan_library
+from webapp.classroom.deck_files import DeckFileError, ZipDeck
+from webapp.classroom.image_scaling import ImageTooLargeError, NotAnImageError
+from webapp.classroom.limits import MAX_DECK_BYTES, MAX_IMAGE_BYTES
+from webapp.classroom.views import _editor
+from webapp.classroom.views._forms import allow_plan_text, refuse_abandoned_write, respond
+from webapp.http.errors import error_response
+from webapp.http.limits import allow_large_body, yield_to_others
+from webapp.http.validation import validate_form
+from webapp.learners import identity
+
+# Unlike the other blueprints, this one doesn't read a request's body before it knows who is sending it.
+bp = Blueprint("plan_files", __name__, url_prefix="/teach/plans")
+bp.after_request(identity.private)
+
+SPARE_BYTES = 4 * 2**20  # For the form's headers, a zip's own records and the plan's text.
+MAX_NAME_LENGTH = 60
+TEMPLATE = "classroom/upload.html"
+
+
+@bp.app_template_global()
+def upload_limits() -> dict[str, int | str]:
+    return {
+        "request_bytes": MAX_DECK_BYTES + SPARE_BYTES,
+        "deck": deck_files.format_size(MAX_DECK_BYTES),
+        "image_bytes": MAX_IMAGE_BYTES,
+        "image": deck_files.format_size(MAX_IMAGE_BYTES),
+    }
+
+
+@bp.post("/upload")
+def upload() -> BaseResponse:
+    """Save `file` as a new plan. It's Markdown, or a zip in which `markdown` names the plan if there are several."""
+    file = _receive_file(MAX_DECK_BYTES, "markdown")
+    try:
+        text, image_ids = _read_zip(file) if deck_files.is_zip(file) else (deck_files.read_text(file), {})
+    except DeckFileError as error:
+        _refuse_file(str(error))
+    refuse_abandoned_write()
+    plan = plan_library.create_draft(text)
+    plan_library.save(plan, plan_images.find_for_text(text) | image_ids, is_new=True)
+    url = url_for("plans.edit", plan_id=plan.id)
+    return respond(url, location=url)
+
+
+@bp.get("/upload")
+def return_to_teach() -> BaseResponse:
+    """Lead back to the form from a bookmark of its error page."""
+    return redirect(url_for("instructor.index", _anchor="upload"))
+
+
+@bp.post("/upload/image")
+def upload_image() -> Response:
+    """Store the image in `file`, and return the `path` by which a plan can show it."""
+    file = _receive_file(MAX_IMAGE_BYTES)
+    try:
+        return jsonify(path=plan_images.store_pasted(file.read(MAX_IMAGE_BYTES + 1)))
+    except ImageTooLargeError as error:
+        _refuse_file(str(error))
+    except NotAnImageError:
+        _refuse_file(f"must be an undamaged {image_scaling.FORMAT_NAMES} image")
+
+
+@bp.get("/<name>/plan.md")
+def download_text(name: str) -> Response:
+    return _send_plan(plan_library.read_text(name), {})
+
+
+@bp.get("/<name>/download")
+def download(name: str) -> Response:
+    """Send a plan as Markdown, or as a zip if it has images."""
+    text = plan_library.read_text(name)
+    return _send_plan(text, plan_images.find_for_text(text, name) if plan_library.is_private(name) else {})
+
+
+@bp.post("/<name>/download")
+def download_draft(name: str) -> Response:
+    """Send the text in `plan` like `download`, without saving it."""
+    plan_library.require_instructor()
+    allow_plan_text()
+    validate_form("plan")
+    text = _editor.read_text()
+    return _send_plan(text, plan_images.find_for_text(text, *_editor.list_image_sources(name)))
+
+
+def _receive_file(max_bytes: int, *fields: str) -> IO[bytes]:
+    """Return the form's `file`. Anyone but an instructor, and any body that is too long, is refused unread."""
+    if not auth.may_teach():
+        _refuse(
+            "file", "Only instructors can upload. Sign in on the Teach page first", "a file from an instructor", 403
+        )
+    allow_large_body(max_bytes + SPARE_BYTES)
+    try:
+        validate_form(*fields)
+    except RequestEntityTooLarge:
+        _refuse_file(f"must be at most {deck_files.format_size(max_bytes)}", 413)
+    return request.files["file"].stream if "file" in request.files else io.BytesIO()
+
+
+def _read_zip(file: IO[bytes]) -> tuple[str, dict[str, str]]:
+    """Return the text of a zip's plan and the IDs of its images, which this stores. Raises DeckFileError."""
+    deck = ZipDeck(file)
+    name = _choose_markdown(deck.markdown_names)
+    text = deck.read_markdown(name)
+    return text, plan_images.store_from_zip(deck, name, text)
+
+
+def _choose_markdown(names: list[str]) -> str:
+    if not names:
+        raise DeckFileError(f"{deck_files.NOT_TEXT}, or a zip with a Markdown file (.md) in it")
+    if request.form.get("markdown") in names:
+        return request.form["markdown"]
+    if len(names) > 1:
+        message = "This zip has several Markdown files, so name the one with your slides in markdown"
+        _refuse("markdown", message, "one of markdown_names", markdown_names=names)
+    return names[0]
+
+
+def _refuse_file(reason: str, status: int = 400) -> NoReturn:
+    _refuse("file", f"The file {reason}", "a plan, a zip or an image within the limits", status)
+
+
+def _refuse(field: str, message: str, allowed: str, status: int = 400, **data: object) -> NoReturn:
+    """End the request with an error whose page has the upload form, and leads back to Teach."""
+    problem = params.FieldError(field, "", message, allowed)
+    page = {"problems": [problem], "may_teach": auth.may_teach(), **data}
+    abort(
+        error_response(status, "Not uploaded yet", message, {"problems": [problem.to_dict()], **data}, TEMPLATE, page)
+    )
+
+
+def _send_plan(text: str, image_ids: Mapping[str, str]) -> Response:
+    stem = _make_file_stem(lesson_plans.summarize(text).title)
+    if not image_ids:
+        return _attach(Response(text, mimetype="text/markdown"), stem, "md")
+    markdown_name, image_names = deck_files.lay_out_zip(f"{stem}.md", list(image_ids))
+    file = tempfile.TemporaryFile()  # noqa: SIM115 (The response closes it.)
+    with zipfile.ZipFile(file, "w") as archive:
+        archive.writestr(markdown_name, text)
+        for name, image_id in {image_names[path]: image_ids[path] for path in sorted(image_ids)}.items():
+            archive.writestr(name, plan_images.read_original(image_id) or b"")
+            yield_to_others()
+    file.seek(0)
+    return _attach(send_file(file, "application/zip"), stem, "zip")
+
+
+def _make_file_stem(title: str) -> str:
+    """Return a title's words, in any script, joined by hyphens. editor-download.js does the same."""
+    spaced = "".join(each if unicodedata.category(each)[0] in "LMN" else " " for each in title.lower())
+    return "-".join(spaced.split())[:MAX_NAME_LENGTH] or "plan"
+
+
+def _attach(response: Response, stem: str, extension: str) -> Response:
+    names = f'filename="{stem}.{extension}"'
+    if not stem.isascii():
+        names = f"filename=\"plan.{extension}\"; filename*=UTF-8''{quote(stem)}.{extension}"
+    response.headers["Content-Disposition"] = f"attachment; {names}"
+    return response
