@@ -4,7 +4,11 @@ import ast
 import csv
 import io
 import json
+import os
+import signal
+import subprocess
 import sys
+import time
 
 import pytest
 
@@ -111,6 +115,26 @@ def test_a_file_that_waits_for_ever_is_stopped(tmp_path, capsys, monkeypatch):
     _, rows = check_csv(capsys, tmp_path, "--cpu-limit", "2")
 
     assert rows["waits.py"]["headline"] == "The check was stopped after 2 s. The file may be waiting for something."
+
+
+@pytest.mark.integration
+def test_ctrl_c_stops_quietly_and_leaves_nothing_behind(tmp_path):
+    temporary = tmp_path / "temporary"
+    temporary.mkdir()
+    write(tmp_path, {"class/loops.py": "sum(range(10**15))\n"})
+    command = [sys.executable, "-c", "import sys, webapp.cli; sys.exit(webapp.cli.main())", "check", tmp_path / "class"]
+    environment = os.environ | {"TMPDIR": str(temporary)}
+    with subprocess.Popen(command, env=environment, stderr=subprocess.PIPE, process_group=0) as process:
+        while process.poll() is None and not any(temporary.glob("queue-lab-*")):
+            time.sleep(0.05)
+        time.sleep(1)
+        os.killpg(process.pid, signal.SIGINT)  # A terminal signals the workers too.
+        _, errors = process.communicate()
+
+    assert (process.returncode, errors.strip()) == (130, b"")
+    assert list(temporary.iterdir()) == []
+    with pytest.raises(ProcessLookupError):
+        os.killpg(process.pid, 0)
 
 
 @pytest.mark.integration

@@ -23,7 +23,9 @@ FILE_LIMIT_BYTES = 2**30
 def main() -> None:
     """Check the file, and print its grade."""
     path, cpu_limit_s, *round_numbers = sys.argv[1:]
-    signal.signal(signal.SIGINT, signal.SIG_DFL)  # The check would blame a KeyboardInterrupt on the file.
+    # On Ctrl+C, the parent stops this process. The check would blame a KeyboardInterrupt on the file, and asyncio
+    # prints a warning if it stops a process that has just died.
+    signal.signal(signal.SIGINT, signal.SIG_IGN)
     _limit_resources(int(cpu_limit_s))
     # Whatever the file writes to standard output must not mix with the grade.
     output = os.fdopen(os.dup(sys.stdout.fileno()), "w")
