@@ -525,3 +525,13 @@ def test_pass_counts_the_schedules_that_were_run_and_never_says_correct():
 
     assert f"survived {len(calls)} schedules" in report.headline
     assert "correct" not in (report.headline + report.story).lower()
+
+
+def test_every_with_db_gets_its_note_because_the_first_may_be_harmless():
+    source = read_source("build_it/versions/with_card.py").replace("with transaction(db):", "with db:")
+    lines = [number for number, line in enumerate(source.splitlines(), start=1) if "with db:" in line]
+
+    notes = check(source, ROUNDS[0]).notes
+
+    assert len(lines) == 2
+    assert [note.partition(" doesn't")[0] for note in notes] == [f"`with db:` on line {line}" for line in lines]
