@@ -61,6 +61,15 @@ def read_text(file: IO[bytes]) -> str:
     return text
 
 
+def read_plan_file(path: str | Path) -> str:
+    """Return the text of a plan on disk. Raises OSError, and ValueError with a message that names the file."""
+    with Path(path).open("rb") as file:
+        try:
+            return read_text(file)
+        except DeckFileError as error:
+            raise ValueError(f"{path} {error}") from None
+
+
 def normalize_text(text: str) -> str:
     """Return a plan's text as it's stored, whatever its line ends."""
     return text.replace("\r\n", "\n").replace("\r", "\n").replace("\0", "\ufffd")

@@ -7,7 +7,6 @@ student must finish in it. Next visits a run's named steps and its last step, un
 import re
 from collections import Counter
 from dataclasses import dataclass, field, replace
-from pathlib import Path
 
 from markupsafe import escape
 
@@ -62,12 +61,6 @@ class CheckedPlan:
     @property
     def minutes(self) -> int:
         return sum(entry.block.directive.minutes for entry in self.entries)
-
-
-def read_plan_file(path: str | Path) -> str:
-    """Return a file's text, reading no more than the parser needs to reject it as too long. Raises OSError."""
-    with Path(path).open(encoding="utf-8-sig", errors="replace") as file:
-        return file.read(MAX_CHARACTERS + 1)
 
 
 @cached(50)

@@ -10,9 +10,10 @@ from collections.abc import Collection
 from pathlib import Path
 
 from flask import current_app
+from werkzeug.exceptions import Conflict
 
 from lessons.authoring.params import truncate
-from webapp.classroom import deck_files, image_scaling, lesson_plans, plan_library, service
+from webapp.classroom import deck_files, image_scaling, plan_library, service
 from webapp.classroom.deck_files import DeckFileError, ZipDeck
 from webapp.classroom.image_scaling import ImageTooLargeError, NotAnImageError
 from webapp.classroom.limits import MAX_CHARACTERS, MAX_DECK_BYTES, MAX_IMAGE_BYTES
@@ -134,8 +135,12 @@ def read_original(image_id: str) -> bytes | None:
 
 def _find_on_disk(plan_file: Path, paths: Collection[str]) -> dict[str, str]:
     """Return the images beside the --plan file. A copy of that plan can't reach any that the file doesn't use."""
+    try:
+        text = plan_library.read_file_plan()
+    except Conflict:  # A copy must still be saved.
+        return {}
     found = {}
-    for path in list_paths(lesson_plans.read_plan_file(plan_file)).intersection(paths):
+    for path in list_paths(text).intersection(paths):
         if (file := deck_files.find_beside(plan_file, path)) and (image_id := _store_file(file)):
             found[path] = image_id
     return found

@@ -9,11 +9,10 @@ from collections.abc import Mapping
 from functools import cache
 
 from flask import current_app
-from werkzeug.exceptions import Forbidden, NotFound
+from werkzeug.exceptions import Conflict, Forbidden, NotFound
 
 from lessons.catalog import contents, excerpts
-from webapp.classroom import auth, chapter_plans, service
-from webapp.classroom.lesson_plans import read_plan_file
+from webapp.classroom import auth, chapter_plans, deck_files, service
 from webapp.classroom.repository import images, saved_plans
 from webapp.classroom.repository.saved_plans import SavedPlan
 from webapp.db.extension import get_database
@@ -40,21 +39,29 @@ def _read_chapter_plan(chapter: contents.Chapter) -> str:
     return excerpts.read_text(file) if (excerpts.LESSONS / file).exists() else chapter_plans.write_plan(chapter)
 
 
-def read_offered_plans(grace_s: int = 0) -> dict[str, str]:
-    """Return the read-only plans on this browser's Teach page. The --plan file is re-read, so edits need no restart."""
-    path = current_app.config["PLAN"]
-    plans = {}
-    if path and auth.may_teach(grace_s):
-        plans[FILE_PLAN] = read_plan_file(path)
-    return plans | read_bundled_plans()
+def read_file_plan() -> str:
+    """Return the text of the --plan file. It's read each time, so edits need no restart. Raises Conflict."""
+    try:
+        return deck_files.read_plan_file(current_app.config["PLAN"])
+    except ValueError as error:
+        raise Conflict(f"{error}.") from None
+    except OSError as error:
+        raise Conflict(f"{error.filename} can't be read: {error.strerror}.") from None
+
+
+def has_file_plan(grace_s: int = 0) -> bool:
+    """Return whether there is a --plan file that this browser may read."""
+    return bool(current_app.config["PLAN"]) and auth.may_teach(grace_s)
 
 
 def read_text(name: str, grace_s: int = 0) -> str:
-    """Return the text of any plan that this browser may read. Raises Forbidden and NotFound.
+    """Return the text of any plan that this browser may read. Raises Forbidden, NotFound and Conflict.
 
     A sign-in that expired less than `grace_s` ago still counts.
     """
-    plans = read_offered_plans(grace_s) | read_chapter_plans()
+    if name == FILE_PLAN and has_file_plan(grace_s):
+        return read_file_plan()
+    plans = read_bundled_plans() | read_chapter_plans()
     if name in plans:
         return plans[name]
     if not is_saved_id(name):

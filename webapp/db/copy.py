@@ -47,7 +47,7 @@ def _tables_in_dependency_order(reader: Connection) -> list[str]:
 
 
 def _copy_table(reader: Connection, writer: Connection, table: str) -> int:
-    types = dict(reader.execute("SELECT name, type FROM pragma_table_info(?)", (table,)).fetchall())
+    types: dict[str, str] = dict(reader.execute("SELECT name, type FROM pragma_table_info(?)", (table,)).fetchall())
     names = list(types)
     batch_rows = BINARY_BATCH_ROWS if "BYTEA" in types.values() else BATCH_ROWS
     columns = ", ".join(f'"{name}"' for name in names)

@@ -287,6 +287,18 @@ def test_images_beside_the_plan_file_show_and_nothing_leads_out_of_its_folder(ap
     assert load_images(author, copy_url) == [RED]
 
 
+def test_a_plan_file_that_is_not_utf8_is_refused_at_the_start_and_after_an_edit(app, author, tmp_path, monkeypatch):
+    file = tmp_path / "plan.md"
+    file.write_text("# Café\n\n## One\n", encoding="cp1252")
+    with pytest.raises(ValueError, match=r"plan\.md must be .*UTF-8"):
+        create_app({"TESTING": True, "DATABASE": tmp_path, "PLAN": file})
+
+    monkeypatch.setitem(app.config, "PLAN", file)
+    assert "UTF-8" in select(author.get("/teach"), ".problems")[0].text
+    assert "UTF-8" in author.get("/teach/plans/your-plan/present").text
+    assert author.get("/teach/plans/30-minutes/present").status_code == 200
+
+
 def test_image_addresses_have_the_prefix(tmp_path):
     app = create_app({"TESTING": True, "DATABASE": tmp_path, "INSTRUCTOR_KEY": KEY, "PREFIX": "/lab"})
     author = sign_in(app)

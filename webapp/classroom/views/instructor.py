@@ -7,6 +7,7 @@ from urllib.parse import urlsplit
 
 from flask import Blueprint, abort, redirect, render_template, request, url_for
 from werkzeug import Response
+from werkzeug.exceptions import Conflict
 
 from lessons.authoring import params
 from webapp.classroom import (
@@ -82,10 +83,15 @@ def kept_until(room: Room) -> int:
 @bp.get("/teach")
 def index() -> str:
     context: dict[str, Any] = {
-        "plans": _summarize(plan_library.read_offered_plans()),
+        "plans": _summarize(plan_library.read_bundled_plans()),
         "chapter_plans": _summarize(plan_library.read_chapter_plans()),
         "may_teach": auth.may_teach(),
     }
+    if plan_library.has_file_plan():
+        try:
+            context["plans"] = _summarize({plan_library.FILE_PLAN: plan_library.read_file_plan()}) | context["plans"]
+        except Conflict as error:
+            context["file_problem"] = error.description
     if auth.may_teach():
         instructor = _listed_instructor()
         context["saved"] = _summarize({plan.id: plan.text for plan in plan_library.list_saved(instructor)})
