@@ -1,8 +1,8 @@
 // @ts-check
 // Adding images in the plan editor: by pasting, by dropping, or with the button.
 
-import { showStatus, UNREACHABLE } from "../lib/status.js";
-import { toMultipart } from "./requests.js";
+import { showStatus } from "../lib/status.js";
+import { postFile, toMultipart } from "./requests.js";
 
 /** @typedef {(start: number, end: number, replacement: string) => void} Replace Makes an edit that can be undone. */
 
@@ -19,10 +19,7 @@ const problem = find("#image-problem");
 async function upload(file) {
   const { url = "", maxBytes, maxSize } = picker.dataset;
   if (file.size > Number(maxBytes)) throw new Error(`An image can be at most ${maxSize}`);
-  const body = toMultipart({ file });
-  const data = await fetch(url, { method: "POST", body, headers: { Accept: "application/json" } })
-    .then((response) => response.json())
-    .catch(() => ({ message: UNREACHABLE }));
+  const data = await postFile(url, toMultipart({ file }));
   if (!data.path) throw new Error(data.message);
   return data.path;
 }

@@ -1,7 +1,7 @@
 // @ts-check
 // Uploading a plan. The page stays in place, so that a zip can be sent again with a choice of its Markdown files.
 
-import { UNREACHABLE } from "../lib/status.js";
+import { postFile } from "./requests.js";
 
 const find = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
 const form = /** @type {HTMLFormElement} */ (find("#upload"));
@@ -24,18 +24,11 @@ function offerChoice(names) {
 }
 
 async function upload() {
-  try {
-    const headers = { Accept: "application/json" };
-    const response = await fetch(form.action, { method: "POST", body: new FormData(form), headers });
-    const data = await response.json();
-    if (response.ok) return location.assign(data.location);
-    if (!data.markdown_names) return showProblem(`${data.message.replace(/\.$/, "")}.`);
-    offerChoice(data.markdown_names);
-    select.focus();
-  } catch {
-    // A browser also refuses to send a file that has changed since it was chosen.
-    showProblem(`${UNREACHABLE} If you have changed the file, choose it again.`);
-  }
+  const data = await postFile(form.action, new FormData(form));
+  if (data.location) return location.assign(data.location);
+  if (!data.markdown_names) return showProblem(`${data.message.replace(/\.$/, "")}.`);
+  offerChoice(data.markdown_names);
+  select.focus();
 }
 
 input.addEventListener("change", () => {

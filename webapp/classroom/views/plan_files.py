@@ -4,11 +4,12 @@ import io
 import tempfile
 import unicodedata
 import zipfile
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from functools import partial
 from typing import IO, NoReturn
 from urllib.parse import quote
 
-from flask import Blueprint, Response, abort, jsonify, redirect, request, send_file, url_for
+from flask import Blueprint, Response, abort, jsonify, redirect, request, stream_with_context, url_for
 from werkzeug.exceptions import RequestEntityTooLarge
 from werkzeug.wrappers import Response as BaseResponse
 
@@ -29,6 +30,7 @@ bp = Blueprint("plan_files", __name__, url_prefix="/teach/plans")
 bp.after_request(identity.private)
 
 SPARE_BYTES = 4 * 2**20  # For the form's headers, a zip's own records and the plan's text.
+CHUNK_BYTES = 2**18
 MAX_NAME_LENGTH = 60
 TEMPLATE = "classroom/upload.html"
 
@@ -149,14 +151,23 @@ def _send_plan(text: str, image_ids: Mapping[str, str]) -> Response:
     if not image_ids:
         return _attach(Response(text, mimetype="text/markdown"), stem, "md")
     markdown_name, image_names = deck_files.lay_out_zip(f"{stem}.md", list(image_ids))
-    file = tempfile.TemporaryFile()  # noqa: SIM115 (The response closes it.)
-    with zipfile.ZipFile(file, "w") as archive:
-        archive.writestr(markdown_name, text)
-        for name, image_id in {image_names[path]: image_ids[path] for path in sorted(image_ids)}.items():
-            archive.writestr(name, plan_images.read_original(image_id) or b"")
+    ids_by_name = {image_names[path]: image_ids[path] for path in sorted(image_ids)}
+    chunks = stream_with_context(_generate_zip(markdown_name, text, ids_by_name))
+    return _attach(Response(chunks, mimetype="application/zip"), stem, "zip")
+
+
+def _generate_zip(markdown_name: str, text: str, ids_by_name: Mapping[str, str]) -> Iterator[bytes]:
+    """Yield a zip in pieces, and let other requests run between them."""
+    with tempfile.TemporaryFile() as file:
+        with zipfile.ZipFile(file, "w") as archive:
+            archive.writestr(markdown_name, text)
+            for name, image_id in ids_by_name.items():
+                if original := plan_images.read_original(image_id):
+                    image_scaling.run_in_thread(partial(archive.writestr, name, original))
+        file.seek(0)
+        while chunk := file.read(CHUNK_BYTES):
+            yield chunk
             yield_to_others()
-    file.seek(0)
-    return _attach(send_file(file, "application/zip"), stem, "zip")
 
 
 def _make_file_stem(title: str) -> str:
