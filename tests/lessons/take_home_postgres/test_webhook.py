@@ -81,6 +81,10 @@ def test_delayed_payment_ships_when_it_succeeds_even_if_its_first_event_comes_la
         ({"metadata": {"order_id": "1001", "customer_id": "8"}}, "customer_id is 8"),
         ({"amount_total": 100}, "total_kobo is 100"),
         ({"currency": "idr"}, "currency of cs_1 is idr"),
+        ({"metadata": {}}, "metadata of cs_1"),
+        ({"metadata": None}, "metadata of cs_1"),
+        ({"metadata": {"order_id": "1001"}}, "metadata of cs_1"),
+        ({"metadata": {"order_id": "A-17", "customer_id": "7"}}, "metadata of cs_1"),
     ],
 )
 def test_payment_that_does_not_match_its_order_is_an_error_and_ships_nothing(db, changes, message):
