@@ -110,6 +110,12 @@ def relay_batch(
     return sent
 
 
+def has_new_events(db: Connection[Any]) -> bool:
+    """Return whether an event is waiting for its first attempt, and no relay has it."""
+    _require_autocommit(db)
+    return _lock_next_row(db, retry=False) is not None
+
+
 def delete_sent(db: Connection[Any], keep_days: int = 7) -> int:
     """Delete up to 1,000 rows that were sent over `keep_days` ago. Return how many."""
     _require_autocommit(db)

@@ -269,11 +269,19 @@ def test_paid_order_does_not_wait_for_the_retries_of_events_that_have_no_subscri
     code = Version(db, "email")
     for number in range(100):  # a whole batch
         add_event(db, f"refund-{number}", "order-refunded")
-    add_event(db, "a")
     assert code.work() == []
     db.execute("UPDATE outbox SET try_at = now()")
+    add_event(db, "a")
 
     assert code.work() == ["a:email"]
+
+
+def test_relay_does_not_report_that_it_is_idle_while_a_paid_order_waits(db):
+    for number in range(100):  # a whole batch
+        add_event(db, f"refund-{number}", "order-refunded")
+    add_event(db, "a")
+
+    assert Version(db).relay() == 1
 
 
 def test_setup_does_not_release_an_event_that_was_parked_for_another_reason(db):
