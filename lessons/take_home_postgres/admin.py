@@ -43,6 +43,17 @@ def remove(db: DB, fulfillment: Fulfillment, name: str, event_type: str | None) 
     print(f"Removed {what}. Jobs left in its queue: {count_jobs(db, name)}")
 
 
+def discard(db: DB, fulfillment: Fulfillment, name: str) -> None:
+    """Delete the jobs in a queue whose subscriber, or event type, was removed."""
+    require_queue(db, name)
+    taken = [*subscribers.load(db).get(name, []), *handled_types(fulfillment, name)]
+    query = "DELETE FROM jobs WHERE queue = %s AND type <> ALL(%s)"
+    count = db.execute(query, (name, taken)).rowcount
+    print(f"Jobs deleted from the {name} queue: {count}")
+    if kept := count_jobs(db, name):
+        print(f"Jobs kept, because {name} still takes their event type: {kept}")
+
+
 def list_dead_letters(db: DB) -> None:
     jobs = [job for name in list_queues(db) for job in JobQueue(db, name=name).dead]
     for job in jobs:
@@ -63,12 +74,16 @@ def replay(db: DB, job_id: str) -> None:
 
 
 def replay_all(db: DB, name: str) -> None:
-    names = dict.fromkeys([*subscribers.load(db), *list_queues(db)])
-    if name not in names:
-        raise subscribers.unknown_name(name, names)
+    require_queue(db, name)
     count = JobQueue(db, name=name).replay_all()
     print(f"Dead letters put back in the {name} queue: {count}")
     report_if_unsubscribed(db, name)
+
+
+def require_queue(db: DB, name: str) -> None:
+    names = dict.fromkeys([*subscribers.load(db), *list_queues(db)])
+    if name not in names:
+        raise subscribers.unknown_name(name, names)
 
 
 def report_if_unsubscribed(db: DB, name: str) -> None:
@@ -76,6 +91,7 @@ def report_if_unsubscribed(db: DB, name: str) -> None:
         print(
             f"The {name} queue has jobs but no subscriber. If the subscriber has a new"
             f" name, run `{subscribers.COMMAND} rename {name} NEW_NAME`."
+            f" {subscribers.leftover_advice(name)}"
         )
 
 

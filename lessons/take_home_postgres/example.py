@@ -170,6 +170,9 @@ def parse_arguments() -> argparse.Namespace:
     command = commands.add_parser("remove", help="stop a subscriber's new jobs")
     command.add_argument("subscriber")
     command.add_argument("event_type", nargs="?", help="stop only this type")
+
+    command = commands.add_parser("discard", help="delete a removed subscriber's jobs")
+    command.add_argument("subscriber")
     return parser.parse_args()
 
 
@@ -190,6 +193,8 @@ def run_command(url: str, args: argparse.Namespace) -> None:
                 admin.rename(db, make_fulfillment(db), args.old_name, args.new_name)
             case "remove":
                 admin.remove(db, make_fulfillment(db), args.subscriber, args.event_type)
+            case "discard":
+                admin.discard(db, make_fulfillment(db), args.subscriber)
 
 
 def main() -> None:

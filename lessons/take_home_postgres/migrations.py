@@ -9,6 +9,7 @@ from .shop import SCHEMA
 UPGRADE = (
     "ALTER TABLE orders ADD payment_id text;" + outbox.SENT_INDEX + subscribers.SCHEMA
 )
+ADD_ADDED_AT = "ALTER TABLE subscribers ADD added_at timestamptz NOT NULL DEFAULT now()"
 LOCK_ID = 0x73686F70  # any number that your other advisory locks don't use
 
 
@@ -24,14 +25,23 @@ def create_tables(db: DB) -> str:
             db.execute(SCHEMA)
             return "Created the tables"
         if not _exists(db, "outbox_sent"):
-            # While this waits for a lock, every checkout waits behind it.
-            db.execute("SET LOCAL lock_timeout = '1s'")
-            db.execute(UPGRADE)
-            return "Upgraded the tables"
-        return "The tables are up to date"
+            upgrade = UPGRADE
+        elif not _has_column(db, "subscribers", "added_at"):
+            upgrade = ADD_ADDED_AT
+        else:
+            return "The tables are up to date"
+        # While this waits for a lock, every checkout or relay waits behind it.
+        db.execute("SET LOCAL lock_timeout = '1s'")
+        db.execute(upgrade)
+        return "Upgraded the tables"
 
 
 def _exists(db: DB, table_or_index: str) -> bool:
     query = "SELECT to_regclass(%s) IS NOT NULL"
     [(exists,)] = db.cursor(row_factory=tuple_row).execute(query, (table_or_index,))
     return bool(exists)
+
+
+def _has_column(db: DB, table: str, column: str) -> bool:
+    query = "SELECT 1 FROM pg_attribute WHERE attrelid = %s::regclass AND attname = %s"
+    return db.execute(query, (table, column)).fetchone() is not None

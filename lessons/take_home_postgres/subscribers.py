@@ -18,7 +18,8 @@ SCHEMA = """
 CREATE TABLE subscribers (
     name        text PRIMARY KEY,  -- also the name of its queue
     event_types text[] NOT NULL,
-    position    bigint GENERATED ALWAYS AS IDENTITY
+    position    bigint GENERATED ALWAYS AS IDENTITY,
+    added_at    timestamptz NOT NULL DEFAULT now()
 );
 """
 COMMAND = f"python -m {__package__}.example"  # for the advice in error messages
@@ -117,13 +118,18 @@ def rename(db: DB, old: str, new: str) -> int:
     """Rename a subscriber and move its jobs, atomically. Return how many jobs moved.
 
     The jobs keep their IDs, which are their idempotency keys, and their leases. If
-    `old` is only a queue whose subscriber is gone, `new` must be a subscriber.
-    Raises SubscriberError.
+    `old` is only a queue whose subscriber is gone, `new` must be a subscriber that was
+    added after those jobs. Raises SubscriberError.
     """
     with transaction(db):
         saved = _lock_and_load(db)
         if old in saved and new in saved:
             raise SubscriberError(f"There is already a subscriber named {new!r}.")
+        if _was_subscribed_during(db, new, queue=old):
+            raise SubscriberError(
+                f"{new!r} was already a subscriber when {old!r} got these jobs, so it"
+                f" could handle their events twice. {leftover_advice(old)}"
+            )
         db.execute("UPDATE subscribers SET name = %s WHERE name = %s", (new, old))
         moved = db.execute("UPDATE jobs SET queue = %s WHERE queue = %s", (new, old))
         if old not in saved and not (new in saved and moved.rowcount):
@@ -150,10 +156,26 @@ def remove(db: DB, name: str, event_type: str | None = None) -> None:
             db.execute("DELETE FROM subscribers WHERE name = %s", (name,))
 
 
+def leftover_advice(name: str) -> str:
+    """Say how to finish or delete the jobs of a subscriber that was removed."""
+    return (
+        f"To finish them, put {name!r} back in the code and run `{COMMAND} setup`."
+        f" To delete them, run `{COMMAND} discard {name}`."
+    )
+
+
 def unknown_name(name: str, choices: Collection[str]) -> SubscriberError:
     """Return the error for a name that isn't one of `choices`."""
     message = f"Unknown subscriber {name!r}. Choose from: {', '.join(choices)}."
     return SubscriberError(message)
+
+
+def _was_subscribed_during(db: DB, name: str, queue: str) -> bool:
+    query = """
+        SELECT 1 FROM subscribers, jobs
+        WHERE name = %s AND queue = %s AND created_at >= added_at LIMIT 1
+    """
+    return db.execute(query, (name, queue)).fetchone() is not None
 
 
 def _lock_and_load(db: DB) -> dict[str, list[str]]:

@@ -232,11 +232,56 @@ def test_rename_that_fails_changes_nothing(db):
     assert list_jobs(db) == [("email", "a:email"), ("warehouse", "a:warehouse")]
 
 
+def test_leftover_jobs_move_only_to_a_subscriber_that_did_not_get_their_events(db):
+    subscribers.fan_out(db, "order-paid", ORDER, "a")
+    subscribers.remove(db, "warehouse")
+    assert Version(db, "email").work() == ["a:email"]
+    code = Version(db, "email", "shipping")
+    code.save_subscribers()
+
+    with pytest.raises(SubscriberError, match=r"'email' was already a subscriber.*discard warehouse"):
+        admin.rename(db, code, "warehouse", "email")
+    admin.rename(db, code, "warehouse", "shipping")
+
+    assert code.work() == ["a:warehouse"]
+
+
+def test_leftover_jobs_run_once_their_subscriber_is_back(db, capsys):
+    subscribers.fan_out(db, "order-paid", ORDER, "a")
+    admin.remove(db, Version(db, "email"), "warehouse", None)
+    admin.setup(db, Version(db, "email"))
+    assert "discard warehouse" in capsys.readouterr().out
+
+    code = Version(db, "email", "warehouse")
+    admin.setup(db, code)
+
+    assert code.work() == ["a:email", "a:warehouse"]
+
+
+def test_discard_deletes_only_the_jobs_that_neither_the_list_nor_the_code_takes(db):
+    subscribers.save(db, {"email": ["order-refunded"]})
+    subscribers.fan_out(db, "order-paid", ORDER, "a")
+    subscribers.fan_out(db, "order-refunded", ORDER, "b")
+    db.execute("UPDATE jobs SET dead = true WHERE id = 'b:email'")
+
+    admin.discard(db, Version(db), "warehouse")
+    subscribers.remove(db, "warehouse")
+    subscribers.remove(db, "email", "order-refunded")
+    admin.discard(db, Version(db, "warehouse"), "warehouse")
+    assert len(list_jobs(db)) == 3
+
+    admin.discard(db, Version(db), "email")
+    assert list_jobs(db) == [("email", "a:email"), ("warehouse", "a:warehouse")]
+    admin.discard(db, Version(db), "warehouse")
+    assert list_jobs(db) == [("email", "a:email")]
+
+
 def test_commands_see_the_dead_letters_of_a_queue_that_has_no_subscriber(db, capsys):
     queue = shop.JobQueue(db, name="depot")
     for id in "abc":
         queue.enqueue("order-paid", ORDER, f"{id}:depot")
         queue.fail(queue.claim().token, "no such item", permanent=True)
+    db.execute("UPDATE jobs SET created_at = now() - interval '1 day'")  # from before the list of subscribers
     code = Version(db, "warehouse")
 
     admin.replay(db, "a:depot")
@@ -299,10 +344,17 @@ def test_event_types_must_be_a_list(db, event_types):
         Version(db).subscribe("refunds", print, event_types)
 
 
-@pytest.mark.parametrize("old_tables", ["", FIRST_DOWNLOAD], ids=["empty", "first download"])
+@pytest.mark.parametrize(
+    "old_tables",
+    ["", FIRST_DOWNLOAD, shop.SCHEMA + "ALTER TABLE subscribers DROP added_at"],
+    ids=["empty", "first download", "second download"],
+)
 def test_setups_at_the_same_time_give_the_same_tables_as_a_new_shop(open_db, postgres, old_tables):
     describe = """
-        SELECT concat_ws(' ', table_name, ordinal_position, column_name, udt_name, is_nullable, column_default)
+        SELECT concat_ws(
+            ' ', table_name, rank() OVER (PARTITION BY table_name ORDER BY ordinal_position),
+            column_name, udt_name, is_nullable, column_default
+        )
         FROM information_schema.columns WHERE table_schema = current_schema()
         UNION ALL
         SELECT replace(indexdef, schemaname, '') FROM pg_indexes WHERE schemaname = current_schema() ORDER BY 1
