@@ -93,6 +93,7 @@ def _check_many(args: argparse.Namespace, rounds: list["Round"]) -> int:
 def _check_one(args: argparse.Namespace, rounds: list["Round"]) -> int:
     import json
 
+    from lessons.build_it.program import REFUSAL
     from lessons.build_it.report import check
     from webapp.stage.export import report_data, report_lines
 
@@ -118,7 +119,7 @@ def _check_one(args: argparse.Namespace, rounds: list["Round"]) -> int:
         passed = [report.round for report in reports if report.status == "passed"]
         result = {"status": report.status, "passed_rounds": passed, "rounds": list(map(report_data, reports))}
         print(json.dumps(result, indent=2), flush=True)
-    if report.status == "error":
+    if report.status == "error" and not report.story.startswith(REFUSAL):  # Every Python refuses the same things.
         _warn_if_python_is_older()
     return CHECK_EXIT_STATUS[report.status]
 

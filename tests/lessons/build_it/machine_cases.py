@@ -81,6 +81,7 @@ ALLOWED = {
     ),
     "null device": ("", "os.close(os.open(os.devnull, os.O_RDWR))"),
     "log in the temporary folder": ("", "Path(tempfile.gettempdir(), 'shop.log').write_text('Sent')"),
+    "log beside the file": ("LOG = Path(__file__).resolve().parent / 'shop.log'", "LOG.write_text('Sent')"),
     "traceback": ("import traceback", "traceback.format_stack()"),
     "late import": ("", "import colorsys"),
     "database in memory": ("", "sqlite3.connect(':memory:').close()"),
