@@ -76,9 +76,13 @@ class Workload:
 
     That includes the later deliveries of a job. The orders after the first only arrive in this way.
     """
+    has_late_order: bool = False
+    """Whether the second order only arrives once a long fault has lasted for days."""
 
 
 ONE_ORDER = Workload((FIRST,), second_faults=ANY_SECOND_FAULT, has_long_faults=True)
+# Code that deletes old records may only do so while it handles an order. This workload is a variant of ONE_ORDER.
+ORDER_DAYS_LATER = Workload((FIRST, _order(1009, BOLA, 750_000)), has_late_order=True)
 # Two orders get a pair of faults only if one of the faults is a race, which makes the orders overlap.
 TWO_IN_TURN = Workload(SMALL_ORDERS, second_faults={"race"}, faults_after_race=ANY_SECOND_FAULT)
 TWO_TOGETHER = Workload(SMALL_ORDERS, together=True)

@@ -16,6 +16,8 @@ from tests.lessons.build_it.designs import WRONG, source_of
         "compare and swap with three tries",
         "enqueue in the transaction, and retry until saved",
         "processed IDs deleted after 12 hours",
+        "processed IDs deleted after a job",
+        "new key for the receipt on the last attempt",
         "new key after three failed charges",
         "marked as paid on the second failed click",
         "balance overwritten",

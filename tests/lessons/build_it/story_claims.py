@@ -261,6 +261,10 @@ STATEMENTS = {
     r"tried again, and was overtaken (once|\d+) more(?: times)?": lambda r, count: (
         r.faults["race"] == read_count(count) + 1
     ),
+    r"(\w+) placed order (\d+) days later": lambda r, name, id: (
+        NAMES[r.orders[int(id)]["customer_id"]] == name
+        and all(h.at_ms >= FOUR_DAYS_MS for h in r.happenings if h.order_id == int(id))
+    ),
     r"the customer didn't click Pay again": lambda r: not r.find(facts.Noted, topic="click"),
     r"the customer gave up after (\d+) clicks": lambda r, count: (
         len(r.find(facts.Noted, topic="click")) == int(count) - 1
