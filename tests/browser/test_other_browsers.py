@@ -373,13 +373,13 @@ def test_narrow_window_keeps_a_by_hand_run_in_its_scene(driver, server):
     find(driver, "#stage [aria-label='Worker A: Send email']")
 
 
-def test_the_diagram_stays_hidden_until_the_next_scene(driver, server):
+def test_log_stays_chosen_in_the_next_scene_and_chapter(driver, server):
     from selenium.webdriver import ActionChains, Keys
 
     diagram_height = "return document.querySelector('#now .diagram').offsetHeight"
     driver.set_window_size(1366, 800)
     driver.get(f"{server.url}/retries?step=1&pace=20")
-    find(driver, ".hide-diagram").click()
+    find(driver, "[data-testid=show-log]").click()
     ActionChains(driver).send_keys(Keys.RIGHT).perform()
     find(driver, Stage.at_step(2))
     find(driver, Stage.PLAY).click()
@@ -388,7 +388,25 @@ def test_the_diagram_stays_hidden_until_the_next_scene(driver, server):
 
     find(driver, ".scene.current .continue a").click()
     find(driver, ".scene + .scene #stage")
-    assert driver.execute_script(diagram_height) > 0
+    assert driver.execute_script(diagram_height) == 0
+
+    driver.get(f"{server.url}/outbox")
+    find(driver, "[data-testid=show-log]:checked")
+
+
+def test_in_a_narrow_window_log_takes_the_diagrams_place_and_leaves_the_switch_still(driver, server):
+    driver.set_window_size(500, 800)
+    driver.get(f"{server.url}/retries?step=last")
+    switch = find(driver, "[data-testid=show-log]")
+    driver.execute_script("arguments[0].scrollIntoView({ block: 'end' })", switch)
+    read_top = "return arguments[0].getBoundingClientRect().top"
+    top = driver.execute_script(read_top, switch)
+
+    switch.click()
+
+    assert driver.execute_script(read_top, switch) == pytest.approx(top, abs=1)
+    assert not find(driver, "#now .diagram").is_displayed()
+    assert 0 < driver.execute_script(read_top, find(driver, "#log li:nth-last-child(6)")) < top
 
 
 def test_space_pauses_and_resumes_a_run_and_scrolls_once_it_has_ended(driver, server):

@@ -279,9 +279,9 @@ def test_space_keeps_its_usual_meaning_on_controls_during_a_run(open_page):
     page = open_page(f"/retries?step=1&tab=settings&{SLOW}")
     play(page)
 
-    checkbox = page.get_by_role("checkbox", name="Hide diagram")
-    checkbox.press("Space")
-    expect(checkbox).to_be_checked()
+    switch = page.get_by_test_id("show-log")
+    switch.press("Space")
+    expect(switch).to_be_checked()
 
     page.get_by_label("More options").press("Space")
     expect(page.get_by_role("group", name="Speed")).to_be_visible()

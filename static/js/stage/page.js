@@ -60,7 +60,7 @@ export function withPace(href) {
 export const topOf = (element) => element.getBoundingClientRect().top;
 /** @param {Element} element */
 export const bottomOf = (element) => element.getBoundingClientRect().bottom;
-export const visibleTop = () => Math.max(0, bottomOf(find("header.site")));
+export const visibleTop = () => Math.max(0, ...findAll("header.site").map(bottomOf));
 
 /**
  * Return whether an element is on the screen, and isn't just entering at the bottom or leaving at the top.

@@ -2,7 +2,7 @@
 // htmx's morph keeps what is in a field unless its markup changes. That is enough for a stream, which never changes the
 // form, but after any other update the fields have to be filled in again.
 
-import { rewindPanel } from "./viewport.js";
+import { revealEdit, rewindPanel } from "./viewport.js";
 
 /** Controls that stay within the run on the stage. After any other control, the form shows the run that arrives. */
 const KEEPS_EDITS = ".playback, #tab-settings";
@@ -59,6 +59,11 @@ function showEdits() {
   if (hasEdits()) document.getElementById("play").removeAttribute("aria-disabled");
 }
 
-document.addEventListener("input", showEdits);
+document.addEventListener("input", ({ target }) => {
+  const wasMarked = document.getElementById(`${target.id}-mark`)?.textContent;
+  showEdits();
+  // Scrolling at every key would fight a phone, which keeps the field above its keyboard.
+  if (wasMarked === "" && isEdited(target)) revealEdit(target);
+});
 document.addEventListener("stage:change", showEdits); // Every morph of the form empties the marks.
 showEdits(); // A page can open with a value that the server has refused.

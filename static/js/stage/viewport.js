@@ -13,6 +13,7 @@ import {
   stage,
   textOf,
   topOf,
+  visibleTop,
 } from "./page.js";
 
 export { revealNewestLogRows } from "../lib/step-log.js";
@@ -45,6 +46,17 @@ export function revealRun() {
 
 export const revealTabs = () => reveal(find(".stage-tabs", stage()));
 export const rewindPanel = () => find("#panel")?.scrollTo(0, 0);
+
+/**
+ * Show an edited setting together with Run. Run sticks to an edge of its form, where it can cover the field or be off a
+ * small screen.
+ * @param {Element} field
+ */
+export function revealEdit(field) {
+  reveal(field);
+  const button = find("#panel .settings [type=submit]");
+  if (button && (topOf(button) < visibleTop() || bottomOf(button) > innerHeight)) reveal(button);
+}
 
 /** Scroll the open tab, but not the page, so that its current line is visible. */
 export function revealCurrentLine() {

@@ -1,13 +1,12 @@
-"""Giving the diagram's room to the open tab."""
+"""The Diagram | Log switch beside the text, where Log hides the diagram. test_phone_log.py covers narrow screens."""
 
 import pytest
 from browser_helpers import (
     DESKTOP,
     LARGE_DESKTOP,
     MONITOR,
-    PHONE,
     SIDEWAYS_TABLET,
-    UPRIGHT_TABLET,
+    expect_newest_log_row,
     wait_for_stage,
 )
 from playwright.sync_api import expect
@@ -19,8 +18,8 @@ ROWS_IN_VIEW = """(rows) => {
 }"""
 
 
-def checkbox(page):
-    return page.get_by_role("checkbox", name="Hide diagram")
+def switch(page, name="log"):
+    return page.get_by_role("radiogroup", name="Show").get_by_test_id(f"show-{name}")
 
 
 def diagram(page):
@@ -38,21 +37,21 @@ def test_the_log_gets_the_diagrams_room_and_gives_it_back(open_page, js):
     panel = page.get_by_test_id("panel")
     usual_box = panel.bounding_box()
 
-    checkbox(page).check()
+    switch(page).check()
 
     expect(diagram(page)).to_be_hidden()
     assert log_rows(page).evaluate_all(ROWS_IN_VIEW) >= 12
 
-    checkbox(page).uncheck()
+    switch(page, "diagram").check()
 
     expect(diagram(page)).to_be_visible()
-    expect(log_rows(page).last).to_be_in_viewport(ratio=0.99)
+    expect_newest_log_row(page)
     assert panel.bounding_box() == usual_box
 
 
 def test_the_diagram_stays_hidden_through_steps_playback_settings_and_other_tabs(open_page, violations):
     page = open_page("/retries?step=1&pace=20")
-    checkbox(page).check()
+    switch(page).check()
 
     page.get_by_test_id("forward").click()
     expect(log_rows(page)).to_have_count(2)
@@ -70,7 +69,7 @@ def test_the_diagram_stays_hidden_through_steps_playback_settings_and_other_tabs
     page.locator("#tab-timeline").click()
     expect(page.get_by_test_id("timeline")).to_be_visible()
     expect(diagram(page)).to_be_hidden()
-    expect(checkbox(page)).to_be_checked()
+    expect(switch(page)).to_be_checked()
     assert violations(page) == []
 
 
@@ -79,7 +78,7 @@ def test_the_log_goes_on_streaming_when_the_diagram_is_hidden_during_playback(op
     page.get_by_test_id("play").click()
     expect(page.get_by_test_id("play")).to_have_text("Pause")
 
-    checkbox(page).check()
+    switch(page).check()
 
     next_row = log_rows(page).nth(log_rows(page).count())
     expect(next_row).to_be_in_viewport()
@@ -89,7 +88,7 @@ def test_the_log_goes_on_streaming_when_the_diagram_is_hidden_during_playback(op
 
 def test_the_timeline_of_a_long_run_does_not_point_to_the_hidden_diagram(open_page):
     page = open_page("/job-queue/add-workers?sale=long&step=last")
-    checkbox(page).check()
+    switch(page).check()
 
     page.locator("#tab-timeline").click()
 
@@ -97,33 +96,47 @@ def test_the_timeline_of_a_long_run_does_not_point_to_the_hidden_diagram(open_pa
     expect(page.get_by_test_id("panel")).not_to_contain_text("diagram")
 
 
-def test_the_next_scene_shows_its_diagram(open_page):
+def test_the_choice_lasts_into_the_next_scene(open_page):
     page = open_page("/retries")
-    checkbox(page).check()
+    switch(page).check()
 
     page.locator(".scene.current").get_by_role("link", name="Continue").click()
 
     expect(page.get_by_test_id("scene").nth(1).locator("#stage")).to_be_visible()
-    expect(diagram(page)).to_be_visible()
-    expect(checkbox(page)).not_to_be_checked()
+    expect(diagram(page)).to_be_hidden()
+    expect(switch(page)).to_be_checked()
 
 
-def test_the_arrow_keys_step_while_the_checkbox_has_the_focus(open_page):
+def test_the_arrow_keys_step_after_a_click_on_the_switch(open_page):
     page = open_page("/retries?step=5")
-    checkbox(page).press("Space")
+    switch(page).click()
 
     for key, step in [("ArrowRight", 6), ("ArrowRight", 7), ("ArrowLeft", 6)]:
         page.keyboard.press(key)
         expect(page.get_by_test_id("position")).to_contain_text(f"Step {step} of")
 
-    expect(checkbox(page)).to_be_focused()
     expect(diagram(page)).to_be_hidden()
+
+
+def test_the_keyboard_works_the_switch_without_stepping(open_page):
+    page = open_page("/retries?step=5")
+
+    page.locator("#seek").press("Tab")
+    page.keyboard.press("ArrowRight")
+
+    expect(page.get_by_role("radio", name="Log")).to_be_focused()
+    expect(diagram(page)).to_be_hidden()
+
+    page.keyboard.press("ArrowLeft")
+
+    expect(page.get_by_role("radio", name="Diagram")).to_be_checked()
+    expect(page.get_by_test_id("position")).to_contain_text("Step 5 of")
 
 
 def test_the_step_buttons_stay_in_place_at_a_question(open_page):
     page = open_page("/retries")
     page.evaluate("document.fonts.ready")
-    checkbox(page).check()
+    switch(page).check()
     skip_link = page.get_by_role("link", name="skip the question")
     expect(skip_link).to_be_visible()
     back = page.get_by_test_id("back")
@@ -138,7 +151,7 @@ def test_the_step_buttons_stay_in_place_at_a_question(open_page):
 @pytest.mark.parametrize("window", [DESKTOP, SIDEWAYS_TABLET, MONITOR], ids=["laptop", "tablet", "monitor"])
 def test_the_menus_stay_on_the_screen(open_page, window):
     page = open_page("/hardened-queue", viewport=window)  # It has the longest menu of other runs.
-    checkbox(page).check()
+    switch(page).check()
 
     for button in (page.get_by_text("Other runs"), page.get_by_label("More options")):
         button.click()
@@ -154,25 +167,31 @@ def test_the_longest_tab_bar_stays_in_one_row(open_page, window):
     page.get_by_test_id("outcome").get_by_role("link", name="Why?").click()
     expect(page.locator("#tab-why")).to_be_visible()
 
-    expect(checkbox(page)).to_be_visible()
+    expect(switch(page)).to_be_visible()
     first_tab = page.locator("#tab-log").bounding_box()
     assert page.locator(".tabs").bounding_box()["height"] < 1.5 * first_tab["height"]
 
 
-@pytest.mark.parametrize("window", [PHONE, UPRIGHT_TABLET], ids=["phone", "upright tablet"])
-def test_a_narrow_window_always_shows_the_diagram(open_page, window):
-    page = open_page("/retries")
-    checkbox(page).check()
+@pytest.mark.parametrize("window", [DESKTOP, SIDEWAYS_TABLET, MONITOR], ids=["laptop", "tablet", "monitor"])
+@pytest.mark.parametrize("url", ["/retries?step=3", "/outbox/dual-write?step=last"])
+def test_a_tab_moves_neither_next_nor_the_tabs(open_page, url, window):
+    page = open_page(url, viewport=window)
+    page.evaluate("document.fonts.ready")
+    parts = [page.get_by_test_id("forward"), page.locator("#tab-log"), diagram(page)]
+    places = [part.bounding_box() for part in parts]
 
-    page.set_viewport_size(window)
+    for name in ("timeline", "code", "output", "settings"):
+        page.locator(f"#tab-{name}").click()
+        expect(page.locator(f".panel-{name}")).to_be_visible()
+        wait_for_stage(page)
+        assert [part.bounding_box() for part in parts] == places, name
 
-    expect(checkbox(page)).to_be_hidden()
-    expect(diagram(page)).to_be_visible()
+    expect(page.get_by_role("button", name="Run", exact=True)).to_be_in_viewport(ratio=0.99)
 
 
 def test_a_printed_page_always_shows_the_diagram(open_page):
     page = open_page("/retries")
-    checkbox(page).check()
+    switch(page).check()
 
     page.emulate_media(media="print")
 
@@ -180,8 +199,8 @@ def test_a_printed_page_always_shows_the_diagram(open_page):
 
 
 @pytest.mark.parametrize("url", ["/", "/retries?view=present&tab=log", "/retries?view=embed", "/retries/compare"])
-def test_a_stage_without_a_chapters_text_has_no_checkbox(open_page, url):
+def test_a_stage_without_a_chapters_text_has_no_switch(open_page, url):
     page = open_page(url)
 
     expect(page.get_by_test_id("stage")).to_be_visible()
-    expect(page.get_by_text("Hide diagram")).to_have_count(0)
+    expect(page.get_by_test_id("show-log")).to_have_count(0)

@@ -1,0 +1,35 @@
+// @ts-check
+// Carries the choice of Diagram or Log from scene to scene, and to the other chapters that this tab opens.
+// The switch itself needs no script: see view-switch.css.
+
+import { find, isInteractive, listen } from "./page.js";
+
+const KEY = "queue-lab:show";
+
+function showSavedChoice() {
+  if (isInteractive()) return; // A scene that is worked in its diagram opens on it, and its own choice isn't saved.
+  try {
+    const button = /** @type {?HTMLInputElement} */ (find(`#show-${sessionStorage.getItem(KEY)}`));
+    if (button) button.checked = true;
+  } catch {
+    // Storage is blocked, so the choice lasts only as long as the switch does.
+  }
+}
+
+listen(document, "change", ({ target }) => {
+  if (!target.closest(".view-switch") || isInteractive()) return;
+  try {
+    sessionStorage.setItem(KEY, target.getAttribute("value"));
+  } catch {
+    // Storage is blocked.
+  }
+});
+
+// A radio button that had the focus would take the arrow keys and Space, which control the run. Tab still reaches it.
+listen(document, "mousedown", (event) => {
+  if (event.target.closest(".view-switch")) event.preventDefault();
+});
+
+listen(document, "stage:change", showSavedChoice);
+listen(window, "pageshow", showSavedChoice); // The choice may have changed while this page was in the browser's cache.
+showSavedChoice();
