@@ -18,6 +18,7 @@ from lessons.simulation.recorder import STEP_LIMIT
 from tests.benchmarks.client import Browser, wait_until
 from tests.benchmarks.lecture import open_lecture, vote_at_once
 from tests.benchmarks.servers import ROOT, start_gunicorn, start_nginx
+from webapp.classroom.limits import MAX_DECK_BYTES
 from webapp.runs import workers
 
 pytestmark = [pytest.mark.integration, pytest.mark.usefixtures("require_nginx")]
@@ -86,6 +87,18 @@ def test_a_rolling_restart_loses_no_requests(tmp_path):
         done.set()
 
         assert [client.result() for client in clients] == [{200}, {303}]
+
+
+def test_nginx_allows_a_large_body_only_for_uploads_and_does_not_wait_for_it(tmp_path):
+    def send_headers(port, url):
+        with closing(HTTPConnection("127.0.0.1", port, timeout=30)) as connection:
+            headers = {"Content-Type": "multipart/form-data; boundary=x", "Content-Length": str(MAX_DECK_BYTES)}
+            connection.request("POST", url, headers=headers)
+            return connection.getresponse().status
+
+    with start_gunicorn(str(tmp_path)) as app, start_nginx(app, app) as proxy:
+        assert send_headers(proxy.port, "/teach/plans/upload") == 403
+        assert send_headers(proxy.port, "/teach/plans/preview") == 413
 
 
 def test_nginx_gives_up_on_a_hung_instance_which_undoes_nothing_when_it_wakes(tmp_path):
