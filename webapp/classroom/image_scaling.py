@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 
 import gevent
 from gevent import monkey
-from PIL import Image, ImageOps, ImageSequence
+from PIL import Image, ImageFile, ImageOps, ImageSequence
 
 from webapp.classroom.limits import MAX_ANIMATION_PIXELS, MAX_IMAGE_PIXELS
 from webapp.classroom.repository.images import ScaledImage
@@ -30,6 +30,7 @@ MAX_FRAMES = 100  # A longer animation skips frames, and keeps its speed.
 
 T = TypeVar("T")
 
+ImageFile.LOAD_TRUNCATED_IMAGES = True  # Browsers show as much as there is, so its author may never have noticed.
 _one_at_a_time = threading.Lock()  # A decoded image can take 300 MB.
 
 

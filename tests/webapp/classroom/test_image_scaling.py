@@ -64,12 +64,16 @@ def test_an_svg_is_recognized_by_its_content(original):
 
 @pytest.mark.parametrize(
     "original",
-    [b"", b"<html><svg/></html>", b'<?xml version="1.0" encoding="no"?><a/>', picture(kind="BMP"), picture()[:60]],
-    ids=["empty", "html", "unknown encoding", "bmp", "cut short"],
+    [b"", b"<html><svg/></html>", b'<?xml version="1.0" encoding="no"?><a/>', picture(kind="BMP"), picture()[:20]],
+    ids=["empty", "html", "unknown encoding", "bmp", "no header"],
 )
 def test_other_files_are_refused(original):
     with pytest.raises(NotAnImageError):
         scale(original)
+
+
+def test_an_image_whose_end_is_missing_shows_as_it_does_in_a_browser():
+    assert open_scaled(picture("red", (2_000, 100))[:-100]).getpixel((0, 0)) == pytest.approx((255, 0, 0), abs=3)
 
 
 def test_a_small_file_with_too_many_pixels_is_refused():
