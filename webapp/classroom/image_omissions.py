@@ -8,7 +8,8 @@ from lessons.authoring.params import truncate
 from webapp.classroom import image_tags, plan_images
 from webapp.classroom.deck_files import normalize_path
 from webapp.classroom.image_scaling import FORMAT_NAMES
-from webapp.classroom.plan_syntax import Block, Omission
+from webapp.classroom.plan_blocks import Block
+from webapp.classroom.plan_lines import Omission
 
 
 def list_omissions(blocks: Iterable[Block], *plan_names: str) -> list[Omission]:

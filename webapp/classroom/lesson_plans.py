@@ -8,18 +8,22 @@ import re
 from collections import Counter
 from dataclasses import dataclass, field, replace
 
-from markupsafe import escape
+from markupsafe import Markup, escape
 
 from lessons.authoring import params
 from webapp.classroom import crash_votes, locations, poll_questions
 from webapp.classroom.limits import MAX_CHARACTERS, MAX_INVALID_URLS, MAX_SLIDES, MAX_TEXT_BESIDE_RUN, MAX_TOTAL_STEPS
 from webapp.classroom.locations import InvalidLocationError, Location
 from webapp.classroom.models import Plan, PlanItem, PollQuestion
-from webapp.classroom.plan_syntax import MAX_SCREEN_CHARACTERS, Block, Directive, Omission, split_blocks
+from webapp.classroom.plan_blocks import Block
+from webapp.classroom.plan_directives import Directive
+from webapp.classroom.plan_lines import Omission
+from webapp.classroom.plan_syntax import MAX_SCREEN_CHARACTERS, Kind, read_outline, split_blocks
 from webapp.classroom.poll_questions import InvalidQuestionError
 from webapp.util.cache import cached
 
-FRONT_MATTER = re.compile(r"---\r?\n[a-z_-]+:")
+SCREEN_LINES = 16  # What the projector shows at about its usual size.
+LINE_ENDS = re.compile(r"</(?:p|li|tr|h\d)>|<br>|(?<!>)\n|(?<=</i>)\n")
 
 
 class InvalidItemError(ValueError):
@@ -49,6 +53,7 @@ class PlanEntry:
 class CheckedPlan:
     """A checked plan, which may have mistakes. The field of each problem is "line NUMBER"."""
 
+    kind: Kind
     opening: Block
     entries: list[PlanEntry] = field(default_factory=list)
     problems: list[params.FieldError] = field(default_factory=list)
@@ -82,22 +87,30 @@ def parse(text: str) -> Plan:
 
 def review(text: str) -> CheckedPlan:
     """Resolve as many of a plan's items as possible, and list its mistakes."""
-    opening, blocks = split_blocks(text[:MAX_CHARACTERS])
-    if problem := _check_outline(text, opening, blocks):
-        return CheckedPlan(opening, problems=[problem])
-    checked = CheckedPlan(opening, problems=_check_screen(opening))
+    if len(text) > MAX_CHARACTERS:
+        line_number = text.count("\n", 0, MAX_CHARACTERS) + 1
+        too_long = _problem(line_number, f"takes the plan over {MAX_CHARACTERS:,} characters")
+        return CheckedPlan(Kind.PLAN, Block(1), problems=[too_long])
+    outline = read_outline(text)
+    opening = outline.opening
+    checked = CheckedPlan(outline.kind, opening, problems=_list_mistakes(opening), left_out=list(outline.left_out))
+    if problem := _check_outline(text, opening, outline.blocks):
+        checked.problems.append(problem)
+        return checked
     title = opening.title
-    for block in blocks:
-        entry = _resolve(block, title)
+    for block in outline.blocks:
+        entry = _resolve(block, title, checked.left_out)
         title = entry.item.title if entry.item else title
         checked.entries.append(entry)
         if entry.problem:
             checked.problems.append(entry.problem)
-        checked.problems += _check_screen(block)
+        checked.problems += _list_mistakes(block)
         if excess := _check_budget(checked.entries):
             checked.problems.append(_problem(block.line_number, excess))
             break
     _balance_answers(checked.entries)
+    message = "starts a long slide. The projector shrinks it to fit, and scrolls it if it would be too small to read"
+    checked.left_out += [Omission(block.line_number, message) for block in checked.blocks if _is_long(block)]
     return checked
 
 
@@ -122,25 +135,25 @@ def _balance_answers(entries: list[PlanEntry]) -> None:
 
 
 def _check_outline(text: str, opening: Block, blocks: list[Block]) -> params.FieldError | None:
-    if len(text) > MAX_CHARACTERS:
-        return _problem(text.count("\n", 0, MAX_CHARACTERS) + 1, f"takes the plan over {MAX_CHARACTERS:,} characters")
-    if FRONT_MATTER.match(text):
-        return _problem(1, 'has front matter, which a plan can\'t show. Replace it with a title, as in "# My class"')
     if opening.questions:
         return _problem(opening.questions[0].line_number, 'has a question on the opening screen. Put "---" above it')
     if not blocks:
-        return _problem(len(text.splitlines()) + 1, 'must start the first slide, with a heading such as "## Welcome"')
+        start = 'a line of "---"' if opening.is_in_deck else 'a heading such as "## Welcome"'
+        return _problem(len(text.splitlines()) + 1, f"must start the first slide, with {start}")
     if len(blocks) > MAX_SLIDES:
         return _problem(blocks[MAX_SLIDES].line_number, f"takes the plan over {MAX_SLIDES} slides")
     return None
 
 
-def _check_screen(block: Block) -> list[params.FieldError]:
-    problems = [_problem(number, message) for number, message in block.mistakes.items()]
-    if len(block.heading + block.screen_text) > MAX_SCREEN_CHARACTERS:
-        message = f'puts over {MAX_SCREEN_CHARACTERS:,} characters on one screen. Split it with a line of "---"'
-        problems.append(_problem(block.line_number, message))
-    return problems
+def _list_mistakes(block: Block) -> list[params.FieldError]:
+    return [_problem(number, message) for number, message in sorted(block.mistakes.items())]
+
+
+def _is_long(block: Block) -> bool:
+    html = block.html
+    if len(LINE_ENDS.findall(html)) > SCREEN_LINES:
+        return True
+    return len(html) > MAX_SCREEN_CHARACTERS and len(Markup(html).striptags()) > MAX_SCREEN_CHARACTERS
 
 
 def _check_budget(entries: list[PlanEntry]) -> str:
@@ -153,12 +166,16 @@ def _check_budget(entries: list[PlanEntry]) -> str:
     return ""
 
 
-def _resolve(block: Block, previous_title: str) -> PlanEntry:
+def _resolve(block: Block, previous_title: str, left_out: list[Omission]) -> PlanEntry:
     entry = PlanEntry(block)
     directive = block.directive
     line_number = block.directive_line_number or block.line_number
     try:
         location = locations.resolve(directive.url) if directive.url else locations.SLIDE
+        if block.questions and "work" not in directive.flags and location.step == location.stops[-1] > 1:
+            location = replace(location, step=1)
+            message = "names the run's last step, but the run starts at step 1, so that the vote comes first"
+            left_out.append(Omission(line_number, message))
         entry.location = location
         # The question's name is checked first, because it decides which run `steps=` refers to.
         question = _find_lesson_question(block, location)
@@ -179,7 +196,6 @@ def _resolve(block: Block, previous_title: str) -> PlanEntry:
 
 def _build_item(block: Block, location: Location, previous_title: str) -> PlanItem:
     directive = block.directive
-    has_question = bool(block.questions or directive.question)
     is_crash_vote = directive.question in crash_votes.list_prompts(location.run)
     is_work = "work" in directive.flags
     is_run = location.step > 0 and not is_work
@@ -187,11 +203,13 @@ def _build_item(block: Block, location: Location, previous_title: str) -> PlanIt
         raise InvalidItemError(
             'Write "<!-- 2 min -->" for a slide, or "<!-- 5 min /redelivery -->" for a run. Put reminders below "Note:"'
         )
-    if not (location.url or block.heading or block.screen or has_question):
+    is_empty = not (location.url or block.heading or block.screen or block.has_question)
+    if is_empty and block.directive_line_number and not block.is_in_deck:
         raise InvalidItemError("This slide is empty. Give it a heading, and put its minutes directly below that")
-    if is_run and len(block.screen_text) > MAX_TEXT_BESIDE_RUN:
+    if is_run and len(Markup(block.html).striptags()) > MAX_TEXT_BESIDE_RUN:
         raise InvalidItemError(
-            f'A run has room for {MAX_TEXT_BESIDE_RUN} characters of text. Move the rest to a slide or below "Note:"'
+            f"A run has room for {MAX_TEXT_BESIDE_RUN} characters of text. "
+            'Give it a slide of its own with a line of "---", or move the rest below "Note:"'
         )
     # Students do the run themselves in a work period, so the projector doesn't play it for them first.
     stops = set() if is_work else {*location.key_steps.values(), location.stops[-1]}
@@ -209,7 +227,7 @@ def _build_item(block: Block, location: Location, previous_title: str) -> PlanIt
             raise InvalidItemError(
                 f'Use work, optional, goals=, rounds= or steps= before the URL, not "{params.truncate(flag)}"'
             )
-    default_title = "A question" if has_question else previous_title
+    default_title = "A question" if block.has_question else previous_title
     default_html = f"<p>{escape(location.summary)}</p>" if location.summary and not is_run else ""
     item = PlanItem(
         title=block.title or location.title or default_title,
@@ -224,6 +242,7 @@ def _build_item(block: Block, location: Location, previous_title: str) -> PlanIt
         html=block.html or default_html,
         notes=block.notes_text,
         notes_html=block.notes_html,
+        is_title_shown=block.is_title_shown,
         exercise=location.exercise,
         goals=goals,
         rounds=rounds,

@@ -5,9 +5,11 @@ from dataclasses import dataclass, replace
 from flask import render_template
 from markupsafe import Markup
 
-from webapp.classroom import crash_votes, image_access, image_omissions, lesson_plans, limits, locations, plan_syntax
+from webapp.classroom import crash_votes, image_access, image_omissions, lesson_plans, locations
 from webapp.classroom.lesson_plans import PlanEntry
 from webapp.classroom.models import CrashRun
+from webapp.classroom.plan_lines import Omission
+from webapp.classroom.plan_syntax import DECK_MARKER, Kind
 
 
 @dataclass(frozen=True)
@@ -21,17 +23,20 @@ class Toggle:
 
 
 def render_preview(text: str, *plan_names: str) -> Markup:
-    """Render the preview of a plan, with its mistakes and the comments that it ignores.
+    """Render the preview of a plan, with its mistakes and what it leaves out.
 
     Its images are looked for in the plans with these names.
     """
     functions = {"list_steps": list_steps, "list_questions": list_questions, "render_stage": locations.render_stage}
     review = lesson_plans.review(text)
     review.left_out += image_omissions.list_omissions(review.blocks, *plan_names)
-    comments = plan_syntax.find_ignored_comments(text[: limits.MAX_CHARACTERS])
-    lines_with_mistakes = {problem.field for problem in review.problems}
-    ignored = {number: comment for number, comment in comments.items() if f"line {number}" not in lines_with_mistakes}
-    html = render_template("classroom/_preview.html", review=review, ignored_comments=ignored, **functions)
+    html = render_template(
+        "classroom/_preview.html",
+        review=review,
+        left_out=_group_by_message(review.left_out),
+        deck_toggle=_toggle_deck(text, review.kind),
+        **functions,
+    )
     return image_access.show_plan_images(html, *plan_names)
 
 
@@ -85,6 +90,20 @@ def list_questions(entry: PlanEntry) -> list[Toggle]:
             toggled = replace(toggled, url=answer.url)  # Without the vote, keep the run that has those steps.
         toggles.append(Toggle(name, prompt, is_used, str(toggled)))
     return toggles
+
+
+def _group_by_message(omissions: list[Omission]) -> dict[str, list[int]]:
+    """Return the line numbers for each message."""
+    groups: dict[str, list[int]] = {}
+    for omission in sorted(set(omissions)):
+        groups.setdefault(omission.message, []).append(omission.line_number)
+    return groups
+
+
+def _toggle_deck(text: str, kind: Kind) -> str:
+    """Return what replaces a plan's first line to make it a deck, or to undo that."""
+    first_line = text.partition("\n")[0].removesuffix("\r")
+    return "" if kind is Kind.CHOSEN else f"{DECK_MARKER}\n{first_line}"
 
 
 def _find_answer_run(entry: PlanEntry) -> CrashRun | None:

@@ -1,7 +1,9 @@
-"""Render the Markdown of a slide or a note as HTML that is safe to show."""
+"""Render the Markdown of a slide or a note as HTML that is safe to show. `plan_markup` has simplified its tags."""
 
 import re
 from html import unescape
+from textwrap import dedent
+from typing import Any
 
 import mistune
 import nh3
@@ -9,78 +11,35 @@ from markupsafe import Markup, escape
 
 from webapp.stage import highlight
 
-INLINE_ELEMENTS = frozenset(
-    [
-        "a",
-        "abbr",
-        "b",
-        "br",
-        "cite",
-        "code",
-        "del",
-        "em",
-        "i",
-        "img",
-        "ins",
-        "kbd",
-        "mark",
-        "q",
-        "s",
-        "small",
-        "span",
-        "strong",
-        "sub",
-        "sup",
-        "u",
-    ]
+INLINE_ELEMENTS = "a|abbr|b|br|cite|code|del|em|i|img|ins|kbd|mark|q|s|small|span|strong|sub|sup|u"
+BLOCK_ELEMENTS = (
+    "blockquote|caption|dd|details|div|dl|dt|figcaption|figure|h1|h2|h3|h4|h5|h6|hr|li|ol|p|pre|summary|"
+    "table|tbody|td|tfoot|th|thead|tr|ul"
 )
-BLOCK_ELEMENTS = frozenset(
-    [
-        "blockquote",
-        "caption",
-        "dd",
-        "details",
-        "div",
-        "dl",
-        "dt",
-        "figcaption",
-        "figure",
-        "h1",
-        "h2",
-        "h3",
-        "h4",
-        "h5",
-        "h6",
-        "hr",
-        "li",
-        "ol",
-        "p",
-        "pre",
-        "summary",
-        "table",
-        "tbody",
-        "td",
-        "tfoot",
-        "th",
-        "thead",
-        "tr",
-        "ul",
-    ]
-)
+ELEMENTS = frozenset(f"{INLINE_ELEMENTS}|{BLOCK_ELEMENTS}".split("|"))
 ATTRIBUTES = {
-    "a": {"href", "title"},
-    "img": {"src", "alt"},
-    "ol": {"start"},
-    "td": {"colspan", "rowspan"},
-    "th": {"colspan", "rowspan"},
+    "a": ("href", "title"),
+    "img": ("src", "alt"),
+    "ol": ("start",),
+    "td": ("colspan", "rowspan"),
+    "th": ("colspan", "rowspan"),
 }
+SIMPLE_TAG = re.compile(r'</?([a-z0-9]+)(?: (?:href|title|src|alt|start|colspan|rowspan)="[^"]*")*>')
+HTML_LINE = rf"^[ \t]*</?(?:{BLOCK_ELEMENTS})(?=[ >])[^\n]*(?:\n|$)"
+# As in Pandoc, there is no space inside the dollar signs and no digit after them, so "$5 or $10" isn't math.
+MATH = r"(?<![\w$])\$(?![\s$])(?:(?!<!--|</)[^$`\n]){1,500}+(?<!\s)\$(?![\w$])"
+DISPLAY_MATH = r"\$\$(?:[^$]|\$(?!\$)){1,3000}+\$\$"
+FOOTNOTE = r"\[\^(?P<label>[^\][\s]{1,50})\]"
 PYTHON = re.compile(r"(py|python3?)\b", re.IGNORECASE)
-# What Marp reads from an image's alt text, as in ![bg right:40%](map.png).
+# What Marp and remark read from an image's alt text, as in ![bg right:40%](map.png).
 IMAGE_SETTING = re.compile(
-    r"(?:w|h|width|height|left|right|blur|brightness|opacity|sepia|invert|grayscale):\S+|[\d.]+%"
+    r"(?:w|h|width|height|left|right|blur|brightness|contrast|opacity|sepia|invert|grayscale):\S+|:scale|center"
 )
-BACKGROUND_SETTINGS = {"bg", "left", "right", "fit", "contain", "cover", "auto", "vertical"}
+BACKGROUND_SETTING = re.compile(r"bg|left|right|fit|contain|cover|auto|vertical|[\d.]+%|\d+px")
 SANITIZED_IMAGE = re.compile(r'<img src="([^"]*)"')
+SANITIZED_IMAGE_TAG = re.compile(r'<img src="[^"]*" alt="[^"]*">')
+EMPTY_ELEMENT = re.compile(r"<(p|div)>(?:\s|<br>)*</\1>\n?")
+HEADING = re.compile(r"<(h[1-6])>(.*?)</\1>\n?", re.DOTALL)
 
 
 class _Renderer(mistune.HTMLRenderer):
@@ -92,30 +51,125 @@ class _Renderer(mistune.HTMLRenderer):
 
     def image(self, text: str, url: str, title: str | None = None) -> str:
         words = Markup(text).striptags().split()
-        settings = BACKGROUND_SETTINGS if "bg" in words else set()
-        alt = " ".join(word for word in words if word not in settings and not IMAGE_SETTING.fullmatch(word))
-        return f'<img src="{escape(url)}" alt="{escape(alt)}">'
+        if "bg" in words or ":scale" in words:
+            words = [word for word in words if not BACKGROUND_SETTING.fullmatch(word)]
+        alt = " ".join(word for word in words if not IMAGE_SETTING.fullmatch(word))
+        return f'<img src="{escape(unescape(url))}" alt="{escape(alt)}">'
+
+    def inline_html(self, html: str) -> str:
+        tag = SIMPLE_TAG.fullmatch(html)
+        return html if tag and tag[1] in ELEMENTS else str(escape(html))
+
+    def html_line(self, text: str) -> str:
+        return f"{text}\n"
+
+    def math(self, text: str) -> str:
+        return f'<code class="math">{escape(text)}</code>'
+
+    def footnote_mark(self, label: str) -> str:
+        return f"<sup>{escape(label)}</sup>"
+
+    def footnote(self, text: str, label: str) -> str:
+        return f"<p><small>{self.footnote_mark(label)} {text}</small></p>\n"
+
+
+class _BlockParser(mistune.BlockParser):
+    """Reads HTML a line at a time, so that the Markdown in an element works with or without blank lines around it."""
+
+    SPECIFICATION = mistune.BlockParser.SPECIFICATION | {
+        "raw_html": HTML_LINE,
+        "block_html": HTML_LINE,
+        "display_math": rf"^ {{0,3}}{DISPLAY_MATH}[ \t]*$",
+        "footnote": rf"^ {{0,3}}{FOOTNOTE}:(?P<footnote_text>.*(?:\n {{2,}}\S.*)*)",
+    }
+    DEFAULT_RULES = ("footnote", "display_math", *mistune.BlockParser.DEFAULT_RULES)  # type: ignore[assignment]
+
+    def parse_raw_html(self, m: re.Match[str], state: mistune.BlockState) -> int:
+        state.env["has_html"] = True
+        state.append_token({"type": "html_line", "text": m[0].strip()})
+        return m.end()
+
+    def parse(self, state: mistune.BlockState, rules: list[str] | None = None) -> None:
+        super().parse(state, rules)
+        if not state.env.get("has_html") or state.depth() >= self.max_nested_level:
+            return
+        tokens = []
+        for token in state.tokens:
+            if token["type"] == "block_code" and token["style"] == "indent":  # People indent what is in an element.
+                child = state.child_state(dedent(token["raw"].expandtabs(4)) + "\n")
+                self.parse(child, rules)
+                tokens += child.tokens
+            else:
+                tokens.append(token)
+        state.tokens[:] = tokens
+
+    def parse_display_math(self, m: re.Match[str], state: mistune.BlockState) -> int:
+        state.append_token({"type": "paragraph", "children": [{"type": "math", "raw": m[0].strip()}]})
+        state.append_token({"type": "blank_line"})
+        return m.end()
+
+    def parse_footnote(self, m: re.Match[str], state: mistune.BlockState) -> int:
+        state.env.setdefault("footnotes", set()).add(m["label"])
+        state.append_token({"type": "footnote", "text": m["footnote_text"].strip(), "attrs": {"label": m["label"]}})
+        return m.end()
+
+
+def _parse_math(inline: mistune.InlineParser, m: re.Match[str], state: mistune.InlineState) -> int:
+    state.append_token({"type": "math", "raw": m[0]})
+    return m.end()
+
+
+def _parse_footnote_mark(inline: mistune.InlineParser, m: re.Match[str], state: mistune.InlineState) -> int | None:
+    if m["label"] not in state.env.get("footnotes", ()):
+        return inline.parse_link(re.compile(r"\[").match(state.src, m.start()) or m, state)
+    state.append_token({"type": "footnote_mark", "raw": m["label"]})
+    return m.end()
+
+
+def _create_parser(hard_wrap: bool) -> mistune.Markdown:
+    # The lesson's own renderer isn't used here, because its directives read source files.
+    inline = mistune.InlineParser(hard_wrap)
+    inline.register("math", f"{DISPLAY_MATH}|{MATH}", _parse_math, before="link")
+    inline.register("footnote_mark", FOOTNOTE, _parse_footnote_mark, before="link")
+    plugins: list[Any] = [mistune.plugins.import_plugin(name) for name in ("table", "strikethrough")]
+    return mistune.Markdown(_Renderer(escape=False), _BlockParser(), inline, plugins)
 
 
 def _filter_attribute(element: str, name: str, value: str) -> str | None:
     return None if name == "href" and value.strip().lower().startswith("data:") else value
 
 
-# The lesson's own renderer isn't used here, because its directives read source files.
-_render_markdown = mistune.create_markdown(renderer=_Renderer(escape=True), plugins=["table", "strikethrough"])
+_parsers = {hard_wrap: _create_parser(hard_wrap) for hard_wrap in (False, True)}
 _sanitizer = nh3.Cleaner(
-    tags=set(INLINE_ELEMENTS | BLOCK_ELEMENTS),
-    clean_content_tags={"script", "style", "aside"},
-    attributes={"*": set(), **ATTRIBUTES, "i": {"class"}, "code": {"class"}},  # The classes color code.
+    tags=set(ELEMENTS),
+    # The classes color code. An author's own never get this far.
+    attributes={"*": set(), "i": {"class"}, "code": {"class"}} | {name: set(kept) for name, kept in ATTRIBUTES.items()},
     attribute_filter=_filter_attribute,
     url_schemes={*nh3.ALLOWED_URL_SCHEMES, "data"},
     link_rel=None,
 )
 
 
-def render(markdown: str) -> str:
+def render(markdown: str, keep_line_breaks: bool = False) -> str:
     """Return sanitized HTML, in which every image is `<img src="..." alt="...">`."""
-    return _sanitizer.clean(str(_render_markdown(markdown))).strip()
+    if not markdown:
+        return ""
+    html = _sanitizer.clean(str(_parsers[keep_line_breaks](markdown)))
+    return EMPTY_ELEMENT.sub("", EMPTY_ELEMENT.sub("", html)).strip()
+
+
+def split_title(html: str) -> tuple[str, str, bool]:
+    """Return the text of a slide's first heading, the slide's HTML, and whether the heading was taken out of it.
+
+    It is taken out if no text comes before it, and it has no image or link that a plain title would lose.
+    """
+    if not (heading := HEADING.search(html)):
+        return "", html, False
+    title = Markup(heading[2].replace("<br>", " ")).striptags()
+    before = html[: heading.start()]
+    if Markup(before).striptags() or "<img " in heading[2] or "<a " in heading[2] or not title:
+        return title, html, False
+    return title, (before + html[heading.end() :]).strip(), True
 
 
 def list_image_sources(html: str) -> list[str]:

@@ -27,8 +27,13 @@ def ignore_unrelated_fields(known: Collection[str]) -> None:
     """
     if request.path.endswith(STRICT_PATH_ENDINGS):
         return
-    kept = {name: values for name, values in request.args.lists() if name in known or _is_typo(name, known)}
-    request.args = ImmutableMultiDict(kept)
+    request.args = keep_related_fields(request.args, known)
+
+
+def keep_related_fields(query: MultiDict[str, str], known: Collection[str]) -> ImmutableMultiDict[str, str]:
+    """Return a query with only the `known` fields and typos of them."""
+    kept = {name: values for name, values in query.lists() if name in known or _is_typo(name, known)}
+    return ImmutableMultiDict(kept)
 
 
 def _is_typo(name: str, known: Collection[str]) -> bool:

@@ -14,7 +14,11 @@
 const PREFIX = `queue-lab-plan-draft:${document.documentElement.dataset.root}:`;
 
 /** Return a plan's title, which is its first heading. @param {string} text */
-export const readTitle = (text) => text.match(/^\s*# +(.*)/)?.[1] ?? "";
+export function readTitle(text) {
+  const frontMatter = /^\s*--- *\n(?:#.*\n)*[a-z][\w-]*:[\s\S]*?\n--- *\n/;
+  const isDeck = frontMatter.test(text) || /^(\?\?\?|<!-- Only --- starts a slide -->) *$/m.test(text);
+  return text.replace(frontMatter, "").match(isDeck ? /^#+ +(.*)/m : /^\s*# +(.*)/)?.[1] ?? "";
+}
 
 /** Return an ID for a new draft. `crypto.randomUUID` doesn't exist on a site that is served over plain HTTP. */
 export const createDraftId = () => crypto.getRandomValues(new Uint32Array(2)).join("-");

@@ -1,0 +1,120 @@
+"""Recognize the settings that Marp, Slidev, reveal.js and remark keep between and in their slides.
+
+A plan skips them. It uses only those that hide a slide, and those that give it a title or an image.
+"""
+
+import re
+from dataclasses import dataclass, field
+
+from webapp.classroom.plan_lines import Line
+
+SETTING = re.compile(r"(?!(?i:notes?):)([A-Za-z_][\w-]*):(?:\s+(.*))?")
+DASHES = re.compile(r"-{3,4}\s*")
+HIDING_NAMES = {"hide", "hidden", "disabled", "exclude"}
+# Any other name could also start a sentence, as in "ack: the job is done".
+KNOWN_NAMES = HIDING_NAMES | {
+    *("marp", "theme", "title", "author", "class", "style", "size", "math", "paginate", "header", "footer", "color"),
+    *("layout", "transition", "src", "image", "clicks", "level", "name", "template", "count", "headingdivider"),
+}
+TOOL_COMMENT = re.compile(r"\.(?:element|slide)\b|fit$|prettier-ignore|markdownlint-")
+CSS_URL = re.compile(r"""url\(["']?(.*?)["']?\)""")
+
+
+@dataclass(frozen=True)
+class Settings:
+    """The settings at the top of a slide, by lowercase name. `end` is the index of the line after them."""
+
+    end: int
+    values: dict[str, str] = field(default_factory=dict)
+
+    @property
+    def hides_slide(self) -> bool:
+        is_template = self.values.get("layout") == "true"  # remark's frame for the slides that follow.
+        return is_template or any(
+            self.values.get(name, "").lower() not in ("", "false", "no", "0") for name in HIDING_NAMES
+        )
+
+    @property
+    def image(self) -> str:
+        background = CSS_URL.match(self.values.get("background-image", ""))
+        return background[1] if background else self.values.get("image", "")
+
+
+def read_front_matter(lines: list[Line], start: int) -> Settings | None:
+    """Return the settings between the dashes that start a file, ignoring blank lines above them."""
+    first = _skip_blank(lines, start)
+    if first + 1 >= len(lines) or not DASHES.fullmatch(lines[first].text):
+        return None
+    end = _find_dashes(lines, first + 1)
+    texts = [line.text for line in lines[first + 1 : end]]
+    if end == len(lines) or not (_starts_with_setting(texts) or _is_yaml(texts)):
+        return None
+    return Settings(end + 1, _parse(texts))
+
+
+def read_slide_settings(lines: list[Line], start: int, *, is_deck: bool, is_remark: bool) -> Settings:
+    """Return the settings that start at a slide's first line. Slidev's end with dashes, and remark's don't."""
+    end = _find_dashes(lines, start)
+    texts = [line.text for line in lines[start:end]]
+    if not (is_deck or _starts_with_setting(texts)):
+        return Settings(start)
+    if end < len(lines) and not is_remark and _is_yaml(texts):
+        values = _parse(texts)
+        if values.get("layout") != "true" and "background-image" not in values:  # Those are whole slides in remark.
+            return Settings(end + 1, values)
+    first = last = _skip_blank(lines, start)
+    while last < end and _starts_with_setting([lines[last].text]):
+        last += 1
+    values = _parse([line.text for line in lines[first:last]])
+    return Settings(last, values) if any(map(_is_known, values)) or (is_remark and first == start) else Settings(start)
+
+
+def read_comment(text: str) -> Settings | None:
+    """Return the settings in a comment, or None if it isn't addressed to a slide tool."""
+    texts = [line.strip() for line in text.strip().splitlines()]
+    if TOOL_COMMENT.match(text.strip()):
+        return Settings(0)
+    first = SETTING.fullmatch(texts[0]) if _starts_with_setting(texts) else None
+    return Settings(0, _parse(texts)) if first and (first[1].startswith("_") or _is_known(first[1].lower())) else None
+
+
+def _is_known(name: str) -> bool:
+    return name in KNOWN_NAMES or name.startswith("background")
+
+
+def _starts_with_setting(texts: list[str]) -> bool:
+    return bool(texts and not texts[0][:1].isupper() and SETTING.fullmatch(texts[0].rstrip()))
+
+
+def _is_yaml(texts: list[str]) -> bool:
+    """Return whether lines are settings, rather than a slide's text. A YAML comment looks like a heading."""
+    takes_list = ends_with_comment = False
+    for text in filter(None, map(str.rstrip, texts)):
+        if setting := SETTING.fullmatch(text):
+            takes_list, ends_with_comment = not setting[2], False
+        elif text.startswith("#"):
+            ends_with_comment = (
+                ends_with_comment or not SETTING.fullmatch(text.lstrip("# ")) or text.lstrip("# ")[0].isupper()
+            )
+        elif not (text[0] in " \t]}" or (takes_list and text.startswith("- "))):
+            return False
+    return not ends_with_comment and (
+        _starts_with_setting(texts)
+        or any(_is_known(name) for name in _parse([text for text in texts if not text[:1].isupper()]))
+    )
+
+
+def _parse(texts: list[str]) -> dict[str, str]:
+    settings = filter(None, (SETTING.fullmatch(text.rstrip()) for text in texts))
+    return {match[1].lower().lstrip("_"): (match[2] or "").split(" #")[0].strip("\"' ") for match in settings}
+
+
+def _skip_blank(lines: list[Line], start: int) -> int:
+    return next((index for index in range(start, len(lines)) if lines[index].text.strip()), len(lines))
+
+
+def _find_dashes(lines: list[Line], start: int) -> int:
+    """Return the index of the next line that starts with dashes, or the number of lines."""
+    return next(
+        (index for index in range(start, len(lines)) if lines[index].text.lstrip(" ").startswith("---")), len(lines)
+    )
