@@ -15,6 +15,7 @@ from browser_helpers import TIMEOUT_MS, find_chromium
 
 from lessons.authoring.predictions import resolve
 from lessons.authoring.scenes import parse_sections
+from lessons.catalog import markdown
 from lessons.chapters.c05_redelivery import diagram, programs, questions, scenarios
 from tests.lessons.chapters.helpers import find_cramped_boxes
 from tests.tiers import skip_or_fail
@@ -110,7 +111,7 @@ def test_the_examples_of_a_scenario_a_question_and_a_scene_fit_together(example_
     imports, _, declaration = code.partition("\n\n")
     question = eval(declaration, paste(imports, questions))
 
-    (scene,) = parse_sections("text.md", text, [scenario], [question.name], [])
+    (scene,) = parse_sections("text.md", markdown.parse(text), [scenario], [question.name], [])
     prediction = resolve(question, scenario)
 
     assert (question.scenario, prediction.params) == (scenario.name, scene.params)

@@ -1,12 +1,13 @@
 """Check the directives in a Markdown file, such as `{{ code FILE NAME }}`. docs/authoring.md says what each does."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from lessons import ContentError
+from lessons.authoring.blocks import Block
 from lessons.authoring.mistakes import located, look_up
-from lessons.authoring.scenes import HEADING, SCENE_DIRECTIVES
+from lessons.authoring.scenes import SCENE_DIRECTIVES, SECTION_LEVELS
 from lessons.catalog import excerpts
 
 
@@ -37,11 +38,11 @@ LOOKS_LIKE_DIRECTIVE = re.compile(r"\{\{|^\{ [a-z].* \}\}$")  # The second form 
 CODE_SPAN = re.compile("`[^`]*`")
 
 
-def check_directives(file: str, has_stage: bool = False) -> None:
+def check_directives(file: str, blocks: Sequence[Block], has_stage: bool = False) -> None:
     """Raise ContentError, with the file and the line, for a directive that is unknown, malformed or unclosed."""
     unclosed: list[int] = []  # The line of each question or fold that is still open.
-    for number, line in _read_prose(file):
-        if has_stage and unclosed and HEADING.match(line):
+    for block, number, line in _read_prose(blocks):
+        if has_stage and unclosed and block.level in SECTION_LEVELS:
             break  # Each section is rendered by itself, so a later section can't close the block.
         if not LOOKS_LIKE_DIRECTIVE.search(CODE_SPAN.sub("", line)):
             continue
@@ -60,23 +61,21 @@ def check_directives(file: str, has_stage: bool = False) -> None:
             raise ContentError("this block needs an {{ end }} before its section ends")
 
 
-def check_quotes(file: str) -> None:
+def check_quotes(file: str, blocks: Sequence[Block]) -> None:
     """Raise ContentError, with the file and the line, for a `code` directive that names something unknown."""
     folder, _, _ = file.rpartition("/")
-    for number, line in _read_prose(file):
-        if quote := re.fullmatch(r"\{\{ code (.+) \}\}", line):
-            with located(f"lessons/{file}:{number}"):
-                excerpts.find_quoted(quote[1], folder)
+    for block in blocks:
+        if block.is_directive("code"):
+            with located(f"lessons/{file}:{block.line}"):
+                excerpts.find_quoted(block.argument, folder)
 
 
-def _read_prose(file: str) -> Iterator[tuple[int, str]]:
-    """Yield the lines outside fenced code, with their numbers."""
-    is_code = False
-    for number, line in enumerate(excerpts.read_source(file).splitlines(), start=1):
-        if line.lstrip().startswith("```"):
-            is_code = not is_code
-        elif not is_code:
-            yield number, line
+def _read_prose(blocks: Sequence[Block]) -> Iterator[tuple[Block, int, str]]:
+    """Yield the lines outside code, each after its block and its number."""
+    for block in blocks:
+        for number, line in enumerate(block.source.split("\n"), start=block.line):
+            if not block.has_as_code(line):
+                yield block, number, line
 
 
 def _parse_name(line: str) -> str:

@@ -4,7 +4,6 @@ Every `file` argument is a path relative to the lessons package, and line number
 """
 
 import ast
-import re
 import textwrap
 from collections.abc import Iterator
 from copy import deepcopy
@@ -95,24 +94,6 @@ def list_content_folders(parent: str) -> list[Path]:
     """
     files = [*LESSONS.glob(f"{parent}/*/*.py"), *LESSONS.glob(f"{parent}/*/*.md")]
     return sorted({file.parent for file in files})
-
-
-def split_sections(text: str) -> tuple[str, list[tuple[str, str]]]:
-    """Return the Markdown before the first `##` heading, and a (heading, body) pair for each section."""
-    intro, *parts = (part.strip() for part in re.split(r"^## (.+)$", text, flags=re.MULTILINE))
-    headings = parts[::2]
-    bodies = parts[1::2]
-    return intro, list(zip(headings, bodies, strict=True))
-
-
-def split_markdown(file: str) -> tuple[str, str, str]:
-    """Split a Markdown file into its title, its first paragraph and the rest. Raises ContentError if one is missing."""
-    heading, _, rest = read_source(file).partition("\n\n")
-    summary, _, rest = rest.partition("\n\n")
-    if not heading.startswith("# ") or "\n" in heading or not summary or summary.startswith("#"):
-        with located(f"lessons/{file}"):
-            raise ContentError('the file must start with "# Title", a blank line and a summary paragraph')
-    return heading.removeprefix("# ").strip(), " ".join(summary.split()), rest
 
 
 @cache

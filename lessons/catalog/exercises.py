@@ -17,9 +17,11 @@ from pathlib import Path
 from typing import Any
 
 from lessons import ContentError
+from lessons.authoring.blocks import Block, join
 from lessons.authoring.mistakes import check_unique, get_declared, located
+from lessons.catalog import markdown
 from lessons.catalog.directives import check_directives, check_quotes
-from lessons.catalog.excerpts import list_content_folders, read_source, split_markdown
+from lessons.catalog.excerpts import list_content_folders, read_source
 
 UNANSWERED = "none"
 FOLDER_NAME = re.compile(r"e[0-9]+[a-z]*_\w+")
@@ -95,19 +97,30 @@ def exercise(slug: str) -> Exercise:
     return {exercise.slug: exercise for exercise in exercises()}[slug]
 
 
+def _split_task(blocks: tuple[Block, ...]) -> tuple[str, list[str], str]:
+    """Return the Markdown of an exercise's task, of each hint and of its explanation. A missing part is empty."""
+    starts = {block.name: index for index, block in enumerate(blocks) if block.level == 2}
+    hints_start = starts.get("Hints", len(blocks))
+    explanation_start = starts.get("Explanation", len(blocks))
+    hints: list[str] = []
+    for block in blocks[hints_start + 1 : explanation_start]:
+        rest, *items = re.split(r"^- ", block.source, flags=re.MULTILINE) if block.kind == "prose" else [block.source]
+        hints[-1:] = ["".join(hints[-1:]) + rest, *items]
+    return join(blocks[:hints_start]), hints, join(blocks[explanation_start + 1 :])
+
+
 def _load_exercise(path: Path, number: int) -> Exercise:
     if not FOLDER_NAME.fullmatch(path.name):
         raise ContentError("the folder must be named like e01_full_jitter")
     folder = f"exercises/{path.name}"
     package = f"lessons.exercises.{path.name}"
-    title, summary, body = split_markdown(f"{folder}/task.md")
-    task, _, rest = body.partition("\n## Hints\n")
-    hints, _, explanation = rest.partition("\n## Explanation\n")
+    page = markdown.read_page(f"{folder}/task.md")
+    task, hints, explanation = _split_task(page.body)
     if not hints or not explanation:
         with located(f"lessons/{folder}/task.md"):
             raise ContentError('the file must have the sections "## Hints" and "## Explanation", in that order')
-    check_directives(f"{folder}/task.md")
-    check_quotes(f"{folder}/task.md")
+    check_directives(f"{folder}/task.md", page.intro + page.body)
+    check_quotes(f"{folder}/task.md", page.body)
 
     code = None
     if (path / "starter.py").is_file():
@@ -134,10 +147,10 @@ def _load_exercise(path: Path, number: int) -> Exercise:
     return Exercise(
         slug=name.replace("_", "-"),
         number=number,
-        title=title,
-        summary=summary,
+        title=page.title,
+        summary=page.summary,
         task=task,
-        hints=tuple(hint.strip() for hint in re.split(r"^- ", hints, flags=re.MULTILINE) if hint.strip()),
+        hints=tuple(hint.strip() for hint in hints if hint.strip()),
         explanation=explanation,
         folder=folder,
         code=code,

@@ -26,7 +26,8 @@ from typing import Any, NamedTuple, TypeVar
 
 from lessons import ContentError
 from lessons.authoring.mistakes import check_name, located
-from lessons.catalog.excerpts import LESSONS, read_source, split_sections
+from lessons.catalog.excerpts import LESSONS, read_source
+from lessons.catalog.markdown import split_sections
 from lessons.simulation.durations import UNITS_MS
 
 FRONT_MATTER = re.compile(r"\+\+\+\n(?P<toml>.*)\n\+\+\+", re.DOTALL)

@@ -9,6 +9,7 @@ from string import Template, ascii_lowercase
 from lessons import ContentError
 from lessons.authoring.mistakes import check_name, check_unique, located
 from lessons.catalog import excerpts
+from lessons.catalog.markdown import split_sections
 from lessons.quiz.question import Option, QuizQuestion
 
 FOLDER = "quiz/questions"
@@ -69,7 +70,7 @@ def parse_question(name: str, objective: int, text: str, seed: int) -> QuizQuest
     text = SETTING.sub("", text)
     text = _vary(text, settings.get("Vary"), random)
 
-    prompt, pairs = _split(text, "###")
+    prompt, pairs = split_sections(text, level=3)
     sections = dict(pairs)
     if "Evidence" not in settings:
         raise ContentError('the question needs a line such as "Evidence: /redelivery?step=crash"')
@@ -128,7 +129,7 @@ def _parse_options(text: str, random: Random) -> tuple[Option, ...]:
 def _sources() -> dict[str, _Source]:
     sources: dict[str, _Source] = {}
     for objective, file in _list_files().items():
-        _, sections = _split(excerpts.read_source(file), "##")
+        _, sections = split_sections(excerpts.read_source(file))
         with located(f"lessons/{file}"):
             check_unique([*sources, *(name for name, _ in sections)], "question name")
         sources |= {name: _Source(file, objective, body) for name, body in sections}
@@ -146,11 +147,3 @@ def _list_files() -> dict[int, str]:
                 raise ContentError("the file's name must start with a number of its own, as in 5-outbox.md")
         files[int(number)] = file
     return files
-
-
-def _split(text: str, marker: str) -> tuple[str, list[tuple[str, str]]]:
-    """Split Markdown at one level of heading. Return the text before the first heading, and (title, body) pairs."""
-    intro, *parts = (part.strip() for part in re.split(rf"^{marker} (.+)$", text, flags=re.MULTILINE))
-    titles = parts[::2]
-    bodies = parts[1::2]
-    return intro, list(zip(titles, bodies, strict=True))

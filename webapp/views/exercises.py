@@ -54,9 +54,8 @@ def _next_exercise(exercise: Exercise) -> Exercise | None:
 
 def _next_chapter(exercise: Exercise) -> Chapter | Page | None:
     """Return the page after the first chapter that links to an exercise."""
-    markdown_target = f"(/practice/{exercise.slug})"
     for chapter in contents.chapters():
-        if markdown_target in chapter.text:
+        if f"/practice/{exercise.slug}" in chapter.links:
             return next_page(chapter)
     return None
 

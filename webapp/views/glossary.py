@@ -8,6 +8,7 @@ from markupsafe import Markup
 
 from lessons.catalog import contents, excerpts
 from lessons.catalog.contents import Chapter
+from lessons.catalog.markdown import split_sections
 from webapp.content import markdown
 from webapp.http.urls import root
 from webapp.http.validation import validate_query
@@ -40,12 +41,12 @@ def entries() -> tuple[GlossaryEntry, ...]:
 @cache
 def _load_entries(url_prefix: str) -> tuple[GlossaryEntry, ...]:
     # Rendered links contain the URL prefix, so it has to be part of the cache key.
-    _, sections = excerpts.split_sections(excerpts.read_source("glossary.md"))
+    _, sections = split_sections(excerpts.read_source("glossary.md"))
     unsorted = [_build_entry(term, definition) for term, definition in sections]
     return tuple(sorted(unsorted, key=lambda entry: entry.term.lower()))
 
 
 def _build_entry(term: str, definition: str) -> GlossaryEntry:
     anchor = markdown.anchor(term)
-    chapters = tuple(chapter for chapter in contents.pages() if f"](/glossary#{anchor})" in chapter.text)
+    chapters = tuple(chapter for chapter in contents.pages() if f"/glossary#{anchor}" in chapter.links)
     return GlossaryEntry(term, anchor, markdown.render(definition), chapters)

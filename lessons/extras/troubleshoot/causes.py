@@ -48,7 +48,8 @@ from functools import cache
 from lessons import ContentError
 from lessons.authoring.address import Address
 from lessons.authoring.mistakes import check_name, check_unique, located
-from lessons.catalog.excerpts import LESSONS, read_text, split_sections
+from lessons.catalog.excerpts import LESSONS, read_text
+from lessons.catalog.markdown import split_sections
 from lessons.catalog.queue_products import QueueProduct, products, questions
 from lessons.extras.troubleshoot.symptoms import CLUES, SYMPTOMS_BY_SLUG, Symptom
 

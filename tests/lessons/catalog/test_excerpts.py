@@ -36,8 +36,6 @@ def test_missing_source_is_an_error():
         excerpts.find_definition(FILE, "nothing")
     with pytest.raises(LookupError, match="line 1"):
         excerpts.find_function_at(FILE, 1)
-    with pytest.raises(ValueError, match="Title"):
-        excerpts.split_markdown(FILE)
 
 
 def test_untyped_function_keeps_its_defaults_and_the_line_numbers_of_its_body():

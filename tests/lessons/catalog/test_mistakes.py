@@ -7,6 +7,7 @@ import importlib
 import shutil
 import sys
 from dataclasses import replace
+from textwrap import indent
 
 import pytest
 
@@ -17,9 +18,11 @@ from lessons.build_it.reviews import REVIEWS
 from lessons.build_it.rounds import ROUNDS
 from lessons.catalog import contents, excerpts, exercises, queue_products
 from lessons.quiz import bank
+from tests.markup import parse_html
 from webapp import cli, dev_server
-from webapp.classroom import plan_library
+from webapp.classroom import plan_library, plan_syntax
 from webapp.classroom.chapter_plans import write_plan
+from webapp.content import markdown, search_documents
 from webapp.content.scenes import opening_view
 
 INIT = "chapters/c50_example/__init__.py"
@@ -211,6 +214,9 @@ EDITS = [
     (TEXT, "code settings.py", "code setings.py", ["setings.py", "scenarios.py, settings.py"]),
     (TEXT, "checkout body", "checkout bdy", ["{{ code FILE NAME body }}", "bdy"]),
     (PAGE, "{{ here }}", "{{ scene /example }}", [":5", "scenarios.py"]),
+    (PAGE, "{{ here }}", "```\n{{ here }}", [":5", "closing fence"]),
+    (PAGE, "{{ here }}", "{{ fold Open }}\n~~~\n{{ end }}\n~~~", [":5", "needs an {{ end }}"]),
+    (PAGE, "A summary.", "```\nCode.\n```", ['"# Title"', "summary paragraph"]),
     (PAGE, "{{ here }}", "{{ fold Open }}", [":5", "needs an {{ end }}"]),
     # Predictions
     (QUESTIONS, '"other"', '"example/other"', ['"how-many"', 'scenario "example/other"', "main, other"]),
@@ -353,6 +359,53 @@ def test_a_misnamed_file_is_reported(lesson, old, new, parts):
     message = find_mistake()
 
     assert [part for part in parts if part not in message] == [], message
+
+
+CODE = """## comment
+{{ end }}
+
+## Going further
+{{ question nothing }}
+{{ code nowhere.py nothing }}
+{{ slide Another. }}
+<!-- 2 min -->
+[a link](/example?step=nowhere)
+"""
+FENCES = {
+    "backticks": f"```sh\n{CODE}```",
+    "tildes": f"~~~\n{CODE}~~~",
+    "around a shorter fence": f"````\n```\n{CODE}````",
+    "right after a list": f"- An item\n```\n{CODE}```",
+    "in a list": "- An item\n\n" + indent(f"```\n{CODE}```", "  "),
+    "in a quote": indent(f"```\n{CODE}```", "> ", lambda line: True),
+    "indented": indent(CODE, "    "),
+}
+
+
+@pytest.mark.parametrize("fence", FENCES.values(), ids=FENCES)
+def test_code_is_only_code_to_every_reader_of_a_chapter(lesson, fence):
+    edit(lesson, TEXT, "## Takeaway", f"## Shell\n\nRun this.\n\n{fence}\n\n## Takeaway")
+    load()
+    chapter = contents.chapter("example")
+    section = chapter.sections[2]
+    _, slides = plan_syntax.split_blocks(write_plan(replace(chapter, sections=(section,))))
+    _, searched = search_documents._split_sections(chapter.blocks)
+
+    assert [each.title for each in chapter.sections] == ["First", "Second", "Shell", "Takeaway"]
+    assert not any(each.advanced for each in chapter.sections)
+    assert chapter.links == {"/example?crash=none&step=claim"}
+    assert CODE.strip() in parse_html(markdown.render_blocks(section.blocks)).pre.text
+    assert [(slide.title, "## comment" in slide.notes_text) for slide in slides] == [("Shell", True)]
+    assert "## comment {{ end }}" in dict(searched)["Shell"]
+
+
+def test_a_fenced_heading_does_not_split_an_exercise(lesson):
+    edit(lesson, TASK, "Do it.", "Do it.\n\n```\n## Hints\n- comment\n```")
+
+    (exercise,) = exercises.exercises()
+
+    assert "- comment" in exercise.task
+    assert not any("comment" in hint for hint in exercise.hints)
 
 
 def read_all_content():

@@ -47,7 +47,7 @@ def test_next_exercise_leads_through_every_exercise_in_order(soup):
 def test_an_exercise_continues_the_lesson_after_the_only_chapter_that_links_to_it(soup):
     for exercise in exercises.exercises():
         url = f"/practice/{exercise.slug}"
-        (following,) = [after for chapter, after in pairwise(contents.lesson()) if url in chapter.text]
+        (following,) = [after for chapter, after in pairwise(contents.lesson()) if url in chapter.links]
 
         assert find_link(soup(url), "Continue the lesson") == following.url
 

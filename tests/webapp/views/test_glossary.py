@@ -2,6 +2,7 @@
 
 import re
 
+from lessons.authoring.blocks import join
 from lessons.catalog import contents, excerpts
 from webapp.views import glossary
 
@@ -29,7 +30,7 @@ def test_every_term_has_a_definition():
 
 
 def test_term_lists_the_chapters_that_link_to_it(soup):
-    expected = [f"/{chapter.slug}" for chapter in contents.pages() if "](/glossary#lease)" in chapter.text]
+    expected = [f"/{chapter.slug}" for chapter in contents.pages() if "](/glossary#lease)" in join(chapter.blocks)]
     links = soup("/glossary").select("#lease .source-note a")
 
     assert expected
