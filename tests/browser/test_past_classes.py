@@ -1,4 +1,4 @@
-"""A class on a shared server: its show of hands, other computers, its end and its report."""
+"""A class on a shared server: its show of hands, other computers, updates, its end and its report."""
 
 import re
 import sqlite3
@@ -141,3 +141,62 @@ def test_a_class_that_nobody_ends_becomes_a_report_that_teach_lists_until_it_is_
 
     expect(page.get_by_role("heading", name="Your plans")).to_be_visible()
     expect(page.locator("#past-classes")).to_have_count(0)
+
+
+def open_editor(speaker):
+    with speaker.context.expect_page() as opened:
+        speaker.get_by_role("link", name="Edit the plan").click()
+    return opened.value
+
+
+def update(editor, text, outcome="The class is updated."):
+    editor.locator("#plan").fill(text)
+    editor.get_by_role("button", name="Update the class").click()
+    expect(editor.locator(".rooms [role=status]")).to_contain_text(outcome)
+
+
+def test_a_vote_survives_a_new_slide_and_is_discarded_only_after_a_question(sign_in, open_page):
+    speaker = open_vote(sign_in(errors=("status of 409", "status of 400")), "c" * 32)
+    student = open_page(f"/join/{speaker.locator('#room-code').inner_text().lower()}")
+    student.get_by_role("button", name="The worker").click()
+    expect(speaker.locator(".voted b")).to_have_text("1 voted")
+    editor = open_editor(speaker)
+
+    update(editor, PLAN.replace("## Acks", "## Welcome\nHello.\n## Acks\nThink first."))
+    expect(student.get_by_text("Think first.")).to_be_visible()
+    expect(student.locator("[aria-pressed=true]")).to_contain_text("The worker")
+    expect(speaker.locator(".outline li")).to_have_count(2)
+    expect(editor.locator("#save-state")).to_have_text("Saved")
+
+    update(editor, f"{PLAN}## Run\n<!-- 2 min /nowhere -->", "fix the mistakes")
+    reworded = PLAN.replace("Who acks?", "Who never acks?")
+    questions = []
+    editor.once("dialog", lambda dialog: (questions.append(dialog.message), dialog.dismiss()))
+    update(editor, reworded, "wasn't updated")
+    assert "1 vote on “Who acks?”" in questions[0]
+    expect(student.get_by_text("Who acks?")).to_be_visible()
+
+    editor.once("dialog", lambda dialog: dialog.accept())
+    update(editor, reworded)
+    expect(student.get_by_text("Who never acks?")).to_be_visible()
+    expect(student.locator("#vote [aria-pressed=true]")).to_have_count(0)
+    student.get_by_role("button", name="The queue").click()
+    expect(student.locator("[aria-pressed=true]")).to_contain_text("The queue")
+
+
+def test_a_detour_stays_open_when_a_slide_is_inserted_before_its_run(sign_in):
+    plan = "# Tuesday\n## Crash\n<!-- 3 min /redelivery -->\n"
+    projector = sign_in()
+    started = projector.request.post(f"/teach/plans/{'d' * 32}", form={"plan": plan, "version": 0, "action": "start"})
+    projector.goto(started.url.replace("speaker", "projector"))
+    projector.keyboard.press("PageDown")
+    expect(projector.locator("#class-screen")).to_have_attribute("data-phase", "showing")
+    projector.keyboard.press("w")
+    expect(projector.locator("#detour")).to_be_visible()
+    editor = projector.context.new_page()
+    editor.goto(f"/teach/plans/{'d' * 32}")
+
+    update(editor, plan.replace("## Crash", "## Welcome\nHello.\n## A crash"))
+
+    expect(projector.locator(".run-title")).to_contain_text("A crash")
+    expect(projector.locator("#detour")).to_be_visible()

@@ -121,6 +121,11 @@ class PlanItem:
         return self.last_step > 0 or self.is_puzzle or bool(self.question and self.question.crash_runs)
 
     @property
+    def task(self) -> tuple[str, ...]:
+        """What students have to finish in its work period. It's empty if there is none."""
+        return (self.url, *self.goals, *self.rounds) if self.is_activity else ()
+
+    @property
     def goals_url(self) -> str:
         """The URL that opens at the heading of the item's scene. Without it, a phone scrolls past the scene's goals."""
         address = Address.parse(self.url)
@@ -145,17 +150,30 @@ class PlanItem:
 
 @dataclass(frozen=True)
 class Plan:
-    """The items of a class, in order. `html` and `notes` are the text and the speaker notes of the opening screen."""
+    """The items of a class, in order. `html` and `notes` are the text and the speaker notes of the opening screen.
+
+    Once a class has been updated, `keys` has each item's key, and `next_key` is higher than any that it has used.
+    """
 
     title: str
     notes: str
     items: tuple[PlanItem, ...]
     html: str = ""
     notes_html: str = ""
+    keys: tuple[int, ...] = ()
+    next_key: int = 0
 
     @property
     def minutes(self) -> int:
         return sum(item.minutes for item in self.items)
+
+    def key_of(self, index: int) -> int:
+        """Return the number that an item's votes and other results are stored under. It follows an item that moves."""
+        return self.keys[index] if self.keys else index
+
+    def find_by_key(self, key: int) -> PlanItem | None:
+        """Return the item with this key, unless an update has removed it."""
+        return next((item for index, item in enumerate(self.items) if self.key_of(index) == key), None)
 
     def to_json(self) -> str:
         """Serialize the plan for storage."""
@@ -166,6 +184,7 @@ class Plan:
         """Rebuild a plan from the output of `to_json`."""
         data = json.loads(text)
         data["items"] = tuple(_load_item(item) for item in data["items"])
+        data["keys"] = tuple(data.get("keys", ()))
         return cls(**data)
 
 

@@ -34,14 +34,17 @@ class ItemReport:
 def build_report(connection: Connection, room: Room, now: int) -> list[ItemReport]:
     """Return a report for each plan item that the class has visited, in plan order."""
     reports = []
-    for index, seconds in sorted(rooms.seconds_per_item(connection, room.id).items()):
-        item = room.plan.items[index]
-        tally = polls.count_votes(connection, room.id, index)
+    seconds = rooms.seconds_per_item(connection, room.id)
+    for index, item in enumerate(room.plan.items):
+        key = room.plan.key_of(index)
+        if key not in seconds:
+            continue
+        tally = polls.count_votes(connection, room.id, key)
         poll = None
         if item.question and tally.rounds:
             poll = reported_results(item.question, room.state.polls.get(index, PollProgress()), tally)
-        activity = activities.count_statuses(connection, room.id, index, now) if item.is_activity else None
-        reports.append(ItemReport(index + 1, item, round(seconds / 60), poll, activity))
+        activity = activities.count_statuses(connection, room.id, key, now) if item.is_activity else None
+        reports.append(ItemReport(index + 1, item, round(seconds[key] / 60), poll, activity))
     return reports
 
 

@@ -110,7 +110,7 @@ async function sendText(button) {
 /**
  * Save the text. Saves take turns, because each needs the version that the one before it made.
  * @param {HTMLButtonElement | null} button The button that was pressed.
- * @returns {Promise<{text: string, present_url: string} | null>} null if the plan wasn't saved.
+ * @returns {Promise<{text: string, version: number, present_url: string} | null>} null if the plan wasn't saved.
  */
 export function save(button) {
   waitingSaves += 1;

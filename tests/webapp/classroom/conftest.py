@@ -58,7 +58,7 @@ class Classroom:
 
     def vote(self, student, answer, **form):
         state = self.room.state
-        form = {"item": state.item, "round": max(state.round, 1), "answer": answer} | form
+        form = {"item": self.room.item_key, "round": max(state.round, 1), "answer": answer} | form
         return student.post(f"{self.url}/vote", data=form, headers=JSON)
 
     def attendance(self):

@@ -406,6 +406,36 @@ def test_joining_again_counts_once_however_the_code_is_typed(classroom):
     assert classroom.attendance() == (1, 1)
 
 
+@pytest.mark.parametrize("separator", ["-", " - ", "\N{EN DASH}", "\N{NON-BREAKING HYPHEN}", "\N{ZERO WIDTH SPACE}"])
+def test_a_code_can_have_a_hyphen(classroom, client, separator):
+    code = classroom.room.code
+
+    assert client.post("/join", data={"code": f"{code[:3]}{separator}{code[3:]}"}).location == classroom.url
+
+
+def test_a_code_can_be_typed_in_full_width_letters(classroom, client):
+    code = "".join(chr(ord(letter) + 0xFEE0) for letter in classroom.room.code)
+
+    assert client.post("/join", data={"code": code}).location == classroom.url
+
+
+def test_a_wrong_code_stays_in_its_field_and_is_not_sent_again(client):
+    page = parse_html(client.post("/join", data={"code": '"><b>typo'}).text)
+
+    assert (page.select_one("#code")["value"], page.select_one("#code")["autocorrect"]) == ('"><b>typo', "off")
+    assert page.select_one("form#join") is None
+
+
+@pytest.mark.parametrize("ending", ["", "/"])
+def test_a_code_in_the_url_fills_in_the_form_but_a_link_preview_does_not_join(classroom, client, ending):
+    form = parse_html(client.get(f"/join/{classroom.room.code}{ending}", follow_redirects=True).text).select_one(
+        "form#join"
+    )
+    assert classroom.attendance() == (0, 0)
+
+    assert client.post(form["action"], data={"code": form.input["value"]}).location == classroom.url
+
+
 def test_a_students_stream_cannot_block_forever_on_a_client_that_stops_reading(classroom):
     browser, server = socket.socketpair()
 

@@ -1,4 +1,4 @@
-"""Votes and raised hands. A poll is identified by its room and the index of its plan item."""
+"""Votes and raised hands. A poll is identified by its room and the key of its plan item."""
 
 from collections import Counter
 from collections.abc import Mapping

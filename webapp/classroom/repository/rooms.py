@@ -1,6 +1,7 @@
 """Rooms and the students who have joined them. Times are Unix seconds."""
 
 import secrets
+import unicodedata
 from collections.abc import Collection
 from dataclasses import dataclass, replace
 from functools import lru_cache
@@ -18,7 +19,7 @@ PRESENT_S = 60  # A student counts as present for this long after their last req
 LONGEST_ITEM_S = 4 * 3600  # A longer wait for the next move means that the class was left open, as overnight.
 _SELECT = (
     "SELECT id, code, invite, instructor_hash, plan, state, version, is_locked, is_blank, moved_at, expires_at,"
-    " opened_at, continued_at, continued_by FROM rooms"
+    " opened_at, continued_at, continued_by, saved_plan_id FROM rooms"
 )
 _load_plan = lru_cache(maxsize=64)(Plan.from_json)
 
@@ -53,10 +54,15 @@ class Room:
     is_expired: bool
     continued_at: int | None
     continued_by: str
+    saved_plan_id: str | None
 
     @property
     def item(self) -> PlanItem:
         return self.state.find_item(self.plan)
+
+    @property
+    def item_key(self) -> int:
+        return self.plan.key_of(self.state.item)
 
     @property
     def has_ended(self) -> bool:
@@ -101,8 +107,10 @@ def find(connection: Connection, room_id: str, now: int) -> Room | None:
     return _to_room(row, now) if row else None
 
 
-def find_by_code(connection: Connection, code: str, now: int) -> Room | None:
-    """Return the room with this code, unless it has expired."""
+def find_by_code(connection: Connection, typed: str, now: int) -> Room | None:
+    """Return the room with this code, unless it has expired. Only the letters and digits of what was typed count."""
+    # Normalizing turns the full-width letters of East Asian keyboards into ordinary ones.
+    code = "".join(filter(str.isalnum, unicodedata.normalize("NFKC", typed))).upper()
     row = connection.execute(f"{_SELECT} WHERE code = ? AND expires_at > ?", (code, now)).fetchone()
     return _to_room(row, now) if row else None
 
@@ -112,6 +120,12 @@ def find_and_hold(connection: Connection, room_id: str, now: int) -> Room | None
     # The lock is shared so that a burst of votes can commit together. With SELECT ... FOR SHARE instead, a steady
     # stream of votes could keep the instructor waiting forever.
     connection.lock(f"room:{room_id}", shared=True)
+    return find(connection, room_id, now)
+
+
+def find_to_change(connection: Connection, room_id: str, now: int) -> Room | None:
+    """Return a room like `find`, and keep out its votes and moves until this transaction ends."""
+    connection.lock(f"room:{room_id}")
     return find(connection, room_id, now)
 
 
@@ -172,9 +186,18 @@ def save_state(connection: Connection, room: Room, state: State, now: int) -> bo
         connection.execute(
             "INSERT INTO item_times (room_id, item, seconds) VALUES (?, ?, ?)"
             " ON CONFLICT (room_id, item) DO UPDATE SET seconds = item_times.seconds + excluded.seconds",
-            (room.id, room.state.item, waited_s if waited_s <= LONGEST_ITEM_S else 0),
+            (room.id, room.item_key, waited_s if waited_s <= LONGEST_ITEM_S else 0),
         )
     return True
+
+
+def save_plan(connection: Connection, room_id: str, plan: Plan, state: State, saved_plan_id: str) -> None:
+    """Replace a room's plan, and its state with one for that plan. This isn't a move, so the timers keep running."""
+    connection.execute(
+        "UPDATE rooms SET plan = ?, state = ?, saved_plan_id = ?, version = version + 1 WHERE id = ?",
+        (plan.to_json(), state.to_json(), saved_plan_id, room_id),
+    )
+    connection.notify(room_id)
 
 
 def save_settings(connection: Connection, room_id: str, is_locked: bool | None, is_blank: bool | None) -> None:
@@ -204,7 +227,7 @@ def reset_access(connection: Connection, room_id: str) -> None:
 
 
 def seconds_per_item(connection: Connection, room_id: str) -> dict[int, int]:
-    """Return the time that the class has spent on each plan item, up to its latest move."""
+    """Return the time that the class has spent on each plan item, by its key, up to its latest move."""
     return dict(connection.execute("SELECT item, seconds FROM item_times WHERE room_id = ?", (room_id,)).fetchall())
 
 
@@ -267,7 +290,7 @@ def _generate_code() -> str:
 
 def _to_room(row: tuple[Any, ...], now: int) -> Room:
     room_id, code, invite, instructor_hash, plan, state_json, version, is_locked, is_blank, *history = row
-    moved_at, expires_at, opened_at, continued_at, continued_by = history
+    moved_at, expires_at, opened_at, continued_at, continued_by, saved_plan_id = history
     state = State.from_json(state_json)
     ends_at = moved_at if state.phase == "ended" else moved_at + DAY_S
     if ends_at <= now:  # Nothing has to run at that moment: the class has ended for whoever reads it afterward.
@@ -288,4 +311,5 @@ def _to_room(row: tuple[Any, ...], now: int) -> Room:
         is_expired=expires_at <= now,
         continued_at=continued_at,
         continued_by=continued_by,
+        saved_plan_id=saved_plan_id,
     )

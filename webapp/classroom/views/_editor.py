@@ -1,15 +1,17 @@
 """The plan editor. A request that sends a plan and fails also gets the editor, so that the plan's text isn't lost."""
 
+from contextlib import suppress
 from typing import Any
 
 from flask import request, url_for
 from werkzeug.exceptions import ServiceUnavailable, TooManyRequests
 
 from lessons.authoring import params
-from webapp.classroom import auth, deck_files, lesson_plans, plan_library, poll_questions
+from webapp.classroom import auth, class_updates, deck_files, lesson_plans, plan_library, poll_questions
 from webapp.classroom.models import Plan
 from webapp.classroom.preview import render_preview
 from webapp.classroom.repository.saved_plans import SavedPlan
+from webapp.db import DatabaseUnavailable
 from webapp.http.exceptions import BadRequestError
 
 TEMPLATE = "classroom/editor.html"
@@ -28,7 +30,10 @@ def build_context(plan: SavedPlan) -> dict[str, Any]:
         "quiz_names": poll_questions.list_quiz_names(),
     }
     if auth.may_teach():
-        context["plan_title"] = lesson_plans.summarize(plan.text).title
+        title = lesson_plans.summarize(plan.text).title
+        context["plan_title"] = title
+        with suppress(DatabaseUnavailable):
+            context["classes"] = class_updates.list_classes(plan.id, title)
         try:
             context["preview"] = render_preview(plan.text, *list_image_sources(plan.id))
         except (ServiceUnavailable, TooManyRequests) as error:  # The instructor must still be able to reach the text.

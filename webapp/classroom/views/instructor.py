@@ -223,9 +223,10 @@ def reset_access(room_id: str) -> Response:
 def record_hands(room_id: str) -> Response:
     """Store a show of hands for students who can't join. Each letter is a field, and a missing one keeps its count."""
     room = _get_controlled_room(room_id)
-    item = read_integer("item", high=len(room.plan.items) - 1)
-    question = room.plan.items[item].question
-    letters = question.letters if question else ()
+    item = read_integer("item", high=max(room.plan.next_key, len(room.plan.items)) - 1)
+    if (planned := room.plan.find_by_key(item)) is None:
+        abort(409, "This question has been changed, so nothing was counted.")
+    letters = planned.question.letters if planned.question else ()
     validate_form("item", "round", "sequence", *letters)
     hands = {letter: read_integer(letter, high=MAX_HANDS, default="0") for letter in letters if letter in request.form}
     service.record_hands(room.id, item, read_integer("round", 1, 2), hands, read_sequence())

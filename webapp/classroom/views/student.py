@@ -29,8 +29,10 @@ bp.after_request(identity.private)
 
 
 @bp.get("/join")
-def enter_code() -> str:
-    return render_template("classroom/enter_code.html")
+@bp.get("/join/<code>")
+def enter_code(code: str = "") -> str:
+    """Show the form for a room code. A `code` in the URL fills it in, and the page's script then submits it."""
+    return render_template("classroom/enter_code.html", code=code)
 
 
 @bp.post("/join")
@@ -42,7 +44,7 @@ def join_by_code() -> Response:
     if room is None:
         message = f'No open class has the code "{params.truncate(code)}". Either it is mistyped, or the class has ended'
         problem = params.FieldError("code", code, message, "the code on the projector")
-        raise BadRequestError([problem], "Join a class", "classroom/enter_code.html", status=404)
+        raise BadRequestError([problem], "Join a class", "classroom/enter_code.html", {"code": code}, 404)
     if not room.is_locked:  # The page of a locked class says so, and lets the student try again without the code.
         _join(room, room.invite)
     return redirect(url_for(".show", room_id=room.id, invite=room.invite or None), 303)
@@ -91,7 +93,7 @@ def stream(room_id: str) -> Response:
 
 @bp.post("/class/<room_id>/vote")
 def vote(room_id: str) -> Response:
-    """Store the `answer` for a `round` of the poll at plan `item`, unless a higher `sequence` is already stored."""
+    """Store the `answer` for a `round` of the poll with the key `item`, unless a higher `sequence` is stored."""
     validate_form("item", "round", "answer", "sequence")
     student = auth.read_identity(auth.STUDENT_COOKIE)
     answer = request.form.get("answer", "")

@@ -1,0 +1,105 @@
+"""Give a running class a corrected plan."""
+
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import dataclass
+
+from markupsafe import Markup
+from werkzeug.exceptions import Conflict, Forbidden
+
+from webapp.classroom import auth, plan_changes, plan_images, service
+from webapp.classroom.item_matching import match_items
+from webapp.classroom.models import Plan
+from webapp.classroom.repository import images, item_results, rooms, saved_plans
+from webapp.classroom.repository.rooms import Room
+from webapp.classroom.repository.saved_plans import SavedPlan
+from webapp.db.extension import get_database
+
+
+@dataclass(frozen=True)
+class Loss:
+    """Results that an update would discard. The instructor agrees to that by sending the `id` back."""
+
+    id: str
+    description: str
+
+
+class UnconfirmedLossError(Exception):
+    """The class wasn't updated, because the instructor hasn't agreed to all of the `losses`."""
+
+    def __init__(self, losses: list[Loss]) -> None:
+        super().__init__(losses)
+        self.losses = losses
+
+
+@dataclass(frozen=True)
+class ListedClass:
+    """A running class in a plan's editor. `is_from_plan` is false if the two only have the same title."""
+
+    room: Room
+    is_from_plan: bool
+    may_continue: bool
+    may_update: bool
+
+
+def list_classes(plan_id: str, title: str) -> list[ListedClass]:
+    """Return the classes that a plan's link continues, and this browser's classes with that plan or its title.
+
+    The title finds a class whose plan can't be edited, such as a built-in one, or whose deck was uploaded again.
+    """
+    continuable = {room.id: room for room in service.list_rooms_of_plan(plan_id)}
+    listed = []
+    for room in (continuable | {room.id: room for room in service.list_running(None)}).values():
+        is_from_plan = room.saved_plan_id == plan_id
+        may_update = (is_from_plan or room.plan.title == title) and auth.may_control(room)
+        if may_update or room.id in continuable:
+            listed.append(ListedClass(room, is_from_plan, room.id in continuable, may_update))
+    return listed
+
+
+def update_class(room_id: str, saved: SavedPlan, plan: Plan, accepted_losses: Collection[str]) -> None:
+    """Give a class the `plan` that was parsed from `saved`, whose link then continues the class.
+
+    Raises NotFound, Forbidden, UnconfirmedLossError, and Conflict if the class has ended or `saved` is out of date.
+    """
+    earlier = service.get_room(room_id)
+    if not auth.may_control(earlier):
+        raise Forbidden("Only the instructor of this class can update it. Continue the class on this computer first.")
+    matches = match_items(earlier.plan.items, plan.items)  # This is the slow part, so votes don't wait for it.
+    image_ids = plan_images.find_for_text(saved.text, saved.id)
+    with get_database().transaction(write=True) as connection:
+        room = rooms.find_to_change(connection, room_id, service.now())
+        if room is None or room.has_ended:
+            raise Conflict("This class has ended, so it wasn't updated.")
+        is_same_room = (room.plan, room.invite) == (earlier.plan, earlier.invite)
+        if not is_same_room or saved_plans.find(connection, saved.id) != saved:
+            raise Conflict("The class or the plan has just been changed in another window, so nothing was updated.")
+        votes = item_results.count_votes(connection, room.id)
+        change = plan_changes.carry_over(room.plan, room.state, plan, matches, votes)
+        losses = list(_find_losses(room.plan, change, votes, item_results.count_workers(connection, room.id)))
+        if any(loss.id not in accepted_losses for loss in losses):
+            raise UnconfirmedLossError(losses)
+        item_results.keep_votes(connection, room.id, change.same_polls)
+        item_results.keep_statuses(connection, room.id, {key: change.new_keys[key] for key in change.same_work})
+        item_results.keep_times(connection, room.id, change.new_keys)
+        rooms.save_plan(connection, room.id, change.plan, change.state, saved.id)
+        images.set_for_room(connection, room.id, image_ids)
+    service.get_broadcaster().publish(room.id, room.version + 1)
+    images.delete_unused(get_database(), service.now())
+
+
+def _find_losses(
+    plan: Plan, change: plan_changes.Change, votes: Mapping[int, int], workers: Mapping[int, int]
+) -> Iterator[Loss]:
+    for index, item in enumerate(plan.items):
+        key = plan.key_of(index)
+        reason = "which has changed" if key in change.new_keys else "which is no longer in the plan"
+        if item.question and key in votes and key not in change.same_polls:
+            question = Markup(item.question.html).striptags()
+            yield Loss(f"votes-{key}", f"{_count(votes[key], 'vote')} on “{question}” ({item.title}), {reason}")
+        if key in workers and key not in change.same_work:
+            students = _count(workers[key], "student")
+            yield Loss(f"work-{key}", f"The progress of {students} in the work period “{item.title}”, {reason}")
+
+
+def _count(number: int, noun: str) -> str:
+    return f"{number:,} {noun}{'' if number == 1 else 's'}"
