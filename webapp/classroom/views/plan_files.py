@@ -1,12 +1,11 @@
 """Uploading and downloading plans and their images."""
 
 import io
-import tempfile
 import unicodedata
 import zipfile
 from collections.abc import Iterator, Mapping
 from functools import partial
-from typing import IO, NoReturn
+from typing import IO, Any, NoReturn
 from urllib.parse import quote
 
 from flask import Blueprint, Response, abort, jsonify, redirect, request, stream_with_context, url_for
@@ -157,17 +156,34 @@ def _send_plan(text: str, image_ids: Mapping[str, str]) -> Response:
 
 
 def _generate_zip(markdown_name: str, text: str, ids_by_name: Mapping[str, str]) -> Iterator[bytes]:
-    """Yield a zip in pieces, and let other requests run between them."""
-    with tempfile.TemporaryFile() as file:
-        with zipfile.ZipFile(file, "w") as archive:
-            archive.writestr(markdown_name, text)
-            for name, image_id in ids_by_name.items():
-                if original := plan_images.read_original(image_id):
-                    image_scaling.run_in_thread(partial(archive.writestr, name, original))
-        file.seek(0)
-        while chunk := file.read(CHUNK_BYTES):
-            yield chunk
+    """Yield a zip in pieces, with one image in memory at a time."""
+    pipe = _Pipe()
+    # Images are compressed already. But some programs need a zip that was written in one pass to be deflated.
+    with zipfile.ZipFile(pipe, "w", zipfile.ZIP_DEFLATED, compresslevel=0) as archive:
+        archive.writestr(markdown_name, text)
+        for name, image_id in ids_by_name.items():
+            if original := plan_images.read_original(image_id):
+                image_scaling.run_in_thread(partial(archive.writestr, name, original))
+            yield from pipe.drain()
+    yield from pipe.drain()
+
+
+class _Pipe(io.RawIOBase):
+    """A file that holds what is written to it until that has been sent."""
+
+    def __init__(self) -> None:
+        self._pending = bytearray()
+
+    def write(self, data: Any) -> int:
+        self._pending += data
+        return len(data)
+
+    def drain(self) -> Iterator[bytes]:
+        """Yield the waiting bytes in pieces, and let other requests run between them."""
+        for start in range(0, len(self._pending), CHUNK_BYTES):
+            yield bytes(self._pending[start : start + CHUNK_BYTES])
             yield_to_others()
+        self._pending.clear()
 
 
 def _make_file_stem(title: str) -> str:
