@@ -80,7 +80,7 @@ class Student:
 
 
 class Lecture:
-    """A class on PLAN, controlled by its instructor. Create one with `open_lecture`."""
+    """A class, controlled by its instructor. Create one with `open_lecture`."""
 
     def __init__(self, instructor: Browser, room_id: str, tasks: asyncio.TaskGroup) -> None:
         self.students: list[Student] = []
@@ -139,11 +139,11 @@ class Lecture:
 
 
 @asynccontextmanager
-async def open_lecture(port: int) -> AsyncIterator[Lecture]:
+async def open_lecture(port: int, plan: str = PLAN) -> AsyncIterator[Lecture]:
     """Sign in as an instructor and open a class. The students' streams close when the block ends."""
     instructor = Browser(port)
     await instructor.request("/teach/sign-in", {"key": INSTRUCTOR_KEY})
-    room_id = json.loads(await instructor.request("/teach", {"plan": PLAN}))["id"]
+    room_id = json.loads(await instructor.request("/teach", {"plan": plan}))["id"]
     async with asyncio.TaskGroup() as tasks:
         lecture = Lecture(instructor, room_id, tasks)
         yield lecture

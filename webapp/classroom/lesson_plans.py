@@ -11,17 +11,26 @@ from dataclasses import dataclass, field, replace
 from markupsafe import Markup, escape
 
 from lessons.authoring import params
-from webapp.classroom import crash_votes, locations, poll_questions
-from webapp.classroom.limits import MAX_CHARACTERS, MAX_INVALID_URLS, MAX_SLIDES, MAX_TEXT_BESIDE_RUN, MAX_TOTAL_STEPS
+from webapp.classroom import crash_votes, locations, poll_questions, slide_html
+from webapp.classroom.limits import (
+    MAX_CHARACTERS,
+    MAX_INVALID_URLS,
+    MAX_SCREEN_CHARACTERS,
+    MAX_SLIDE_CHARACTERS,
+    MAX_SLIDES,
+    MAX_TEXT_BESIDE_RUN,
+    MAX_TOTAL_STEPS,
+)
 from webapp.classroom.locations import InvalidLocationError, Location
 from webapp.classroom.models import Plan, PlanItem, PollQuestion
 from webapp.classroom.plan_blocks import Block
 from webapp.classroom.plan_directives import Directive
 from webapp.classroom.plan_lines import Omission
-from webapp.classroom.plan_syntax import MAX_SCREEN_CHARACTERS, Kind, read_outline, split_blocks
+from webapp.classroom.plan_syntax import Kind, read_outline, split_blocks
 from webapp.classroom.poll_questions import InvalidQuestionError
 from webapp.util.cache import cached
 
+MAX_MISTAKES_A_SLIDE = 20  # The rest are reported once these are fixed.
 SCREEN_LINES = 16  # What the projector shows at about its usual size.
 LINE_ENDS = re.compile(r"</(?:p|li|tr|h\d)>|<br>|(?<!>)\n|(?<=</i>)\n")
 
@@ -146,7 +155,11 @@ def _check_outline(text: str, opening: Block, blocks: list[Block]) -> params.Fie
 
 
 def _list_mistakes(block: Block) -> list[params.FieldError]:
-    return [_problem(number, message) for number, message in sorted(block.mistakes.items())]
+    problems = [_problem(number, message) for number, message in sorted(block.mistakes.items())[:MAX_MISTAKES_A_SLIDE]]
+    if slide_html.is_too_long(block.heading + block.screen_text):
+        message = f'puts over {MAX_SLIDE_CHARACTERS:,} characters on one slide. Split it with a line of "---"'
+        problems.append(_problem(block.line_number, message))
+    return problems
 
 
 def _is_long(block: Block) -> bool:

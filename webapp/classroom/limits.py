@@ -2,6 +2,8 @@
 
 MAX_CHARACTERS = 300_000
 MAX_SLIDES = 500  # Not counting the opening screen.
+MAX_SLIDE_CHARACTERS = 20_000  # Not counting notes and embedded images. Deeply nested HTML takes quadratic time.
+MAX_SCREEN_CHARACTERS = 1_000  # A slide can have more, but the preview then says that it shrinks.
 MAX_TEXT_BESIDE_RUN = 240  # In characters. More would leave too little room for the diagram.
 # Checking a plan records every run, so it stops as soon as one of these is exceeded.
 MAX_TOTAL_STEPS = 20_000

@@ -52,9 +52,9 @@ class Block:
     def title(self) -> str:
         return self._rendered[0] or self.default_title
 
-    @property
+    @cached_property
     def html(self) -> str:
-        return self._rendered[1]
+        return slide_html.demote_headings(self._rendered[1]) if self.is_in_deck else self._rendered[1]
 
     @property
     def is_title_shown(self) -> bool:
@@ -74,9 +74,14 @@ class Block:
         """The notes as HTML, or an empty string for plain text. Outside a deck, only notes with an image are HTML."""
         text = self.notes_text
         has_image = "![" in text or "<img " in text
-        if not text or not (has_image or (self.is_in_deck and "After the vote:" not in text)):
+        if (
+            not text
+            or slide_html.is_too_long(text)
+            or not (has_image or (self.is_in_deck and "After the vote:" not in text))
+        ):
             return ""
-        return slide_html.render(plan_markup.simplify(read_lines(text), self.is_in_deck), keep_line_breaks=True)
+        markdown = plan_markup.simplify(read_lines(text), self.is_in_deck)
+        return slide_html.demote_headings(slide_html.render(markdown, keep_line_breaks=True))
 
     @cached_property
     def images(self) -> list[Image]:

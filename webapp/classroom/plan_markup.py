@@ -66,8 +66,8 @@ def is_hidden(attributes: str, hidden_classes: frozenset[str] = frozenset({"hidd
 
 def has_private_element(text: str) -> bool:
     """Return whether a line starts and ends an element that is a note or is hidden."""
-    tags = (tag for tag in re.finditer(TAG, text) if not tag["closing"] and "</" in text)
-    return any(_is_note(tag) or is_hidden(tag["attributes"]) for tag in tags)
+    tags = (tag for tag in re.finditer(TAG, text) if not tag["closing"])
+    return "</" in text and any(_is_note(tag) or is_hidden(tag["attributes"]) for tag in tags)
 
 
 class MarkupReader:
@@ -188,6 +188,8 @@ class MarkupReader:
         name = tag["name"].lower()
         if tag["empty"] or name in VOID_ELEMENTS:
             return tag
+        if self._closed_names.isdisjoint((name, name.upper(), tag["name"])):
+            return None
         ends = re.compile(rf"<(?P<closing>/)?{re.escape(name)}(?:\s[^<>]*)?(?<!/)>", re.IGNORECASE)
         return self._find_end(name, ends, tag.end())
 

@@ -9,7 +9,10 @@ import mistune
 import nh3
 from markupsafe import Markup, escape
 
+from webapp.classroom.limits import MAX_SLIDE_CHARACTERS
+from webapp.http.limits import yield_to_others
 from webapp.stage import highlight
+from webapp.util.cache import cached
 
 INLINE_ELEMENTS = "a|abbr|b|br|cite|code|del|em|i|img|ins|kbd|mark|q|s|small|span|strong|sub|sup|u"
 BLOCK_ELEMENTS = (
@@ -38,6 +41,7 @@ IMAGE_SETTING = re.compile(
 BACKGROUND_SETTING = re.compile(r"bg|left|right|fit|contain|cover|auto|vertical|[\d.]+%|\d+px")
 SANITIZED_IMAGE = re.compile(r'<img src="([^"]*)"')
 SANITIZED_IMAGE_TAG = re.compile(r'<img src="[^"]*" alt="[^"]*">')
+EMBEDDED_IMAGE = re.compile(r"data:image/[\w+]+;base64,[\w+/=]+")
 EMPTY_ELEMENT = re.compile(r"<(p|div)>(?:\s|<br>)*</\1>\n?")
 HEADING = re.compile(r"<(h[1-6])>(.*?)</\1>\n?", re.DOTALL)
 
@@ -150,12 +154,23 @@ _sanitizer = nh3.Cleaner(
 )
 
 
+def is_too_long(markdown: str) -> bool:
+    """Return whether a text is over the limit for one slide."""
+    return len(markdown) > MAX_SLIDE_CHARACTERS and len(EMBEDDED_IMAGE.sub("", markdown)) > MAX_SLIDE_CHARACTERS
+
+
 def render(markdown: str, keep_line_breaks: bool = False) -> str:
-    """Return sanitized HTML, in which every image is `<img src="..." alt="...">`."""
-    if not markdown:
-        return ""
+    """Return sanitized HTML, in which every image is `<img src="..." alt="...">`. It's empty if `is_too_long`."""
+    return _render(markdown, keep_line_breaks)[1] if markdown and not is_too_long(markdown) else ""
+
+
+# The editor previews the whole plan after every edit, and an edit usually changes one slide.
+@cached(4_000_000, size=lambda texts: sum(map(len, texts)) + 200)
+def _render(markdown: str, keep_line_breaks: bool) -> tuple[str, str]:
+    """Return the Markdown, which the cache also holds, and its HTML."""
+    yield_to_others()  # A long deck mustn't hold up another class's votes.
     html = _sanitizer.clean(str(_parsers[keep_line_breaks](markdown)))
-    return EMPTY_ELEMENT.sub("", EMPTY_ELEMENT.sub("", html)).strip()
+    return markdown, EMPTY_ELEMENT.sub("", EMPTY_ELEMENT.sub("", html)).strip()
 
 
 def split_title(html: str) -> tuple[str, str, bool]:
@@ -170,6 +185,11 @@ def split_title(html: str) -> tuple[str, str, bool]:
     if Markup(before).striptags() or "<img " in heading[2] or "<a " in heading[2] or not title:
         return title, html, False
     return title, (before + html[heading.end() :]).strip(), True
+
+
+def demote_headings(html: str) -> str:
+    """Return HTML whose headings are below a slide's title, which is an h2."""
+    return re.sub(r"<(/?)h[12]>", r"<\1h3>", html)
 
 
 def list_image_sources(html: str) -> list[str]:

@@ -10,6 +10,7 @@ from webapp.classroom.plan_lines import Line
 
 SETTING = re.compile(r"(?!(?i:notes?):)([A-Za-z_][\w-]*):(?:\s+(.*))?")
 DASHES = re.compile(r"-{3,4}\s*")
+ANY_DASHES = re.compile(r" {0,3}-{3,}\s*|--\s*")
 HIDING_NAMES = {"hide", "hidden", "disabled", "exclude"}
 # Any other name could also start a sentence, as in "ack: the job is done".
 KNOWN_NAMES = HIDING_NAMES | {
@@ -114,7 +115,5 @@ def _skip_blank(lines: list[Line], start: int) -> int:
 
 
 def _find_dashes(lines: list[Line], start: int) -> int:
-    """Return the index of the next line that starts with dashes, or the number of lines."""
-    return next(
-        (index for index in range(start, len(lines)) if lines[index].text.lstrip(" ").startswith("---")), len(lines)
-    )
+    """Return the index of the next line of dashes, or the number of lines."""
+    return next((index for index in range(start, len(lines)) if ANY_DASHES.fullmatch(lines[index].text)), len(lines))

@@ -56,7 +56,7 @@ def test_only_dashes_start_a_decks_slides_and_the_first_is_the_opening(text, kin
     plan = lesson_plans.parse(text)
 
     assert lesson_plans.review(text).kind is kind
-    assert (plan.title, plan.html) == ("Talk", "<h2>Week 7</h2>")
+    assert (plan.title, plan.html) == ("Talk", "<h3>Week 7</h3>")
     assert [(item.title, item.is_title_shown) for item in plan.items] == [("One", True), ("One", False)]
     assert plan.items[1].html == "<p>Two</p>"
 
@@ -112,7 +112,7 @@ def test_a_decks_notes_reach_only_the_speaker(note):
 
 
 def test_remarks_notes_end_at_its_pause():
-    item = slide("# Acks\n.left[\n.a.b[One [link](/x)]\n]\n???\nPRIVATE\n--\nTwo")
+    item = slide("# Acks\n.left[\n.a.b[One [link](/x)]\n]\n???\nPRIVATE\n--\nclass: x\nTwo")
 
     assert (Markup(item.html).striptags(), item.notes) == ("One link Two", "PRIVATE")
 
@@ -272,6 +272,11 @@ def test_a_run_that_names_its_last_step_starts_at_its_beginning_if_it_has_a_ques
 
     assert lesson_plans.parse(text).items[0].question.asked_at == 1
     assert list(listed(text)) == [4]
+
+
+def test_one_slide_has_a_limit_that_leaves_out_its_embedded_images():
+    assert "on one slide" in mistakes(DECK + "<div>" * limits.MAX_SLIDE_CHARACTERS)[0]
+    assert slide(f"![](data:image/png;base64,{'A' * limits.MAX_SLIDE_CHARACTERS})").html.startswith("<p><img")
 
 
 def test_a_deck_can_reach_the_limits():

@@ -7,7 +7,7 @@ from flask import request, url_for
 from werkzeug.exceptions import ServiceUnavailable, TooManyRequests
 
 from lessons.authoring import params
-from webapp.classroom import auth, class_updates, deck_files, lesson_plans, plan_library, poll_questions
+from webapp.classroom import auth, class_updates, deck_files, lesson_plans, limits, plan_library, poll_questions
 from webapp.classroom.models import Plan
 from webapp.classroom.preview import render_preview
 from webapp.classroom.repository.saved_plans import SavedPlan
@@ -28,6 +28,7 @@ def build_context(plan: SavedPlan) -> dict[str, Any]:
         "editor_url": _editor_url(plan),
         "new_plan_url": url_for("plans.save", plan_id=plan_library.create_draft("").id),
         "quiz_names": poll_questions.list_quiz_names(),
+        "plan_limits": limits,
     }
     if auth.may_teach():
         title = lesson_plans.summarize(plan.text).title
