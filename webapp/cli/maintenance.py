@@ -12,7 +12,7 @@ from webapp.config import load_config
 if TYPE_CHECKING:
     from webapp.db import Database
 
-DEFAULT_PRUNE_DAYS = 400  # A learner's cookie expires after 365 days.
+DEFAULT_PRUNE_DAYS = 400  # A learner's cookie lasts as long.
 MAX_PRUNE_DAYS = 36_500
 
 

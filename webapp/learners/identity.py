@@ -20,7 +20,7 @@ from webapp.learners import outbox
 from webapp.learners.repository import Learner, create_learner, find_learner, find_learner_for_update
 
 COOKIE = "learner"
-COOKIE_MAX_AGE_S = 365 * 24 * 3600
+COOKIE_MAX_AGE_S = 400 * 24 * 3600  # As long as `queue-lab prune` keeps a learner, and the most that browsers allow.
 
 # A class of 300 behind one IP address, with two browsers each, must fit.
 NEW_LEARNERS = SharedRateLimit("new learners", period_s=3600, per_client=2_000, total=20_000)

@@ -10,6 +10,7 @@ import pytest
 from lessons.quiz import MAX_ANSWER_LENGTH, QUESTIONS_PER_ATTEMPT
 from tests.webapp.helpers import cookie_name
 from webapp import create_app
+from webapp.cli.maintenance import DEFAULT_PRUNE_DAYS
 from webapp.db.connect import open_database
 from webapp.learners import curriculum, identity
 from webapp.learners.export import MAX_FILE_BYTES
@@ -124,6 +125,7 @@ def test_the_cookie_is_protected_and_a_token_chosen_by_the_client_is_not_adopted
     cookie = client.get_cookie(cookie_name(client, "learner"))
     assert cookie.value != "chosen-by-an-attacker"
     assert (cookie.http_only, cookie.secure, cookie.same_site) == (True, True, "Lax")
+    assert cookie.max_age == DEFAULT_PRUNE_DAYS * 24 * 3600  # Without the cookie, nobody can reach the progress.
 
 
 def test_pages_that_show_progress_are_not_cached(client):
