@@ -346,6 +346,25 @@ def test_a_blank_prediction_is_refused_beside_its_field_and_not_as_a_failed_save
     expect(page.get_by_test_id("feedback")).to_be_visible()
 
 
+def test_a_typed_prediction_is_kept_until_it_is_submitted(visit):
+    page, _ = visit("/quiz")
+    page.get_by_role("button", name="Start the quiz").click()
+    page.wait_for_url("**/quiz/1/1")
+    page.goto("/quiz/1/4")
+    page.get_by_label("Your prediction").fill("1\n2")
+    page.reload()
+    expect(page.get_by_label("Your prediction")).to_have_value("1\n2")
+
+    other, _ = visit()
+    import_file(other, export_file(page))
+    expect(other.locator(".notice.good")).to_be_visible()
+    other.goto("/quiz/1/4")
+    other.get_by_role("button", name="Check answer").click()
+
+    expect(other.get_by_test_id("feedback")).to_be_visible()
+    assert json.loads(export_file(other))["code"] == []
+
+
 def test_a_save_of_any_size_reaches_the_server_and_blocks_no_other(visit):
     page, _ = visit("/quiz")
     page.get_by_role("button", name="Start the quiz").click()

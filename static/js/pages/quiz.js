@@ -3,6 +3,7 @@
 
 import { markWaiting } from "../lib/answers.js";
 import { findWaiting, flush, save } from "../lib/saving.js";
+import { Draft } from "../python/draft.js";
 
 const SENT_PREFIX = "queue-lab:quiz-sent:";
 
@@ -56,11 +57,25 @@ function awaitFeedback() {
 /** @param {HTMLFormElement} form */
 const readFields = (form) => /** @type {Record<string, string>} */ (Object.fromEntries(new FormData(form)));
 
-// `required` lets spaces through. The server would refuse them, and that would look like a failed save.
-form?.querySelector(".quiz-prediction")?.addEventListener("input", ({ target }) => {
-  const field = /** @type {HTMLTextAreaElement} */ (target);
-  field.setCustomValidity(field.value.trim() ? "" : "Type at least one line of output.");
-});
+/**
+ * Keep a prediction as a draft until it is submitted, and refuse a blank one.
+ * @param {HTMLTextAreaElement} field
+ */
+function setUpPrediction(field) {
+  const draft = new Draft("", `quiz/${field.dataset.name}/prediction.txt`);
+  function update() {
+    draft.save(field.value);
+    // `required` lets spaces through. The server would refuse them, and that would look like a failed save.
+    field.setCustomValidity(field.value.trim() ? "" : "Type at least one line of output.");
+  }
+  field.value ||= draft.text;
+  if (field.value) update();
+  field.addEventListener("input", update);
+  form.addEventListener("submit", () => draft.save(""));
+}
+
+const prediction = /** @type {HTMLTextAreaElement | null} */ (document.querySelector(".quiz-prediction"));
+if (prediction) setUpPrediction(prediction);
 
 form?.addEventListener("submit", (event) => {
   const { waiting: _, ...answer } = readFields(form);

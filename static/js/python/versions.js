@@ -44,7 +44,7 @@ export function parseCode(code) {
   check(Array.isArray(code), "code", "a list");
   return code.map((/** @type {any} */ file, /** @type {number} */ index) => {
     const field = `code[${index}]`;
-    const isName = typeof file?.name === "string" && /^[\w:./-]{1,200}\.py$/.test(file.name);
+    const isName = typeof file?.name === "string" && /^[\w:./-]{1,200}\.(py|txt)$/.test(file.name);
     check(isName, `${field}.name`, "a name such as build-it/checkout.py");
     check(file.text === null || typeof file.text === "string", `${field}.text`, "a string or null");
     check(Array.isArray(file.earlier), `${field}.earlier`, "a list");
