@@ -28,7 +28,7 @@ def test_a_message_does_not_cover_the_notice_about_waiting_progress(open_page, p
     page.locator(Stage.QUESTION_OPTION).first.click()
     if path == "/progress":
         page.goto(path)
-        page.get_by_role("link", name="Export progress").click()
+        page.get_by_role("button", name="Export progress").click()
 
     expect(page.locator("#save-waiting")).to_be_visible()
     expect(page.locator("#status")).not_to_be_empty()
