@@ -526,6 +526,51 @@ def test_a_failed_save_can_be_tried_again(page):
     assert read_stored_text(page) == sent
 
 
+def save_and_lose_the_response(page):
+    page.evaluate(
+        """() => {
+          const send = window.fetch;
+          window.fetch = async (url, options) => {
+            const response = await send(url, options);
+            if (url !== location.pathname) return response;
+            window.fetch = send;
+            throw new TypeError("Failed to fetch");
+          };
+        }"""
+    )
+    button(page, "Save").click()
+    expect(page.get_by_role("alert")).to_contain_text("Can't reach the server")
+
+
+def test_a_save_that_lost_its_response_is_not_taken_for_another_windows(page):
+    type_at_the_end(page, "A")
+    save_and_lose_the_response(page)
+    latest = type_at_the_end(page, "B")
+
+    save(page)
+
+    assert read_stored_text(page) == latest
+
+
+def test_a_save_that_lost_its_response_hides_no_later_change(page):
+    type_at_the_end(page, "A")
+    save_and_lose_the_response(page)
+    save_from_another_computer(page, page.url)
+    type_at_the_end(page, "B")
+
+    expect_a_warning_on_save(page)
+
+
+def test_going_back_to_the_old_text_is_unsaved_after_a_save_lost_its_response(page):
+    before = page.locator("#plan").input_value()
+    type_at_the_end(page, "A")
+    save_and_lose_the_response(page)
+
+    page.locator("#plan").fill(before)
+
+    expect_editor(page, before, "Unsaved changes")
+
+
 def test_an_author_who_types_before_the_script_has_loaded_keeps_that_text_and_the_earlier_draft(page):
     text = page.locator("#plan")
     saved = text.input_value()

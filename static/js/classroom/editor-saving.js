@@ -21,6 +21,8 @@ let planUrl = form.getAttribute("action") ?? "";
 let version = Number(form.dataset.version); // The version that the text was edited from.
 // The text that needs no saving. A page that answers a refused form doesn't have it.
 let cleanText = "unsaved" in form.dataset ? null : text.defaultValue;
+/** @type {Set<string>} The texts whose saves got no response. The server may have stored one of them. */
+const unanswered = new Set();
 let waitingSaves = 0;
 /** @type {Promise<unknown>} */
 let lastSave = Promise.resolve();
@@ -67,6 +69,23 @@ function showProblem({ message, problems, saved_version: savedVersion }) {
   find("#replace").setAttribute("value", String(savedVersion));
 }
 
+/** @type {(url: string, fields: Record<string, string>) => ReturnType<typeof post>} */
+const request = (url, fields) => post(url, { version, ...fields }, { timeoutMs: TIMEOUT_MS, multipart: true });
+
+/**
+ * After a conflict, continue from the newer version if one of this page's unanswered saves made it. Returns whether so.
+ * With an outdated version, the server accepts only the text that it already has, so this overwrites nothing.
+ */
+async function adoptOwnVersion() {
+  for (const plan of unanswered) {
+    const { ok, data } = await request(planUrl, { plan });
+    if (!ok) continue;
+    version = data.version;
+    return true;
+  }
+  return false;
+}
+
 /**
  * Send a request about this plan. Resolves to the response's JSON, or to null after telling the author why it failed.
  * @param {string} url
@@ -74,11 +93,17 @@ function showProblem({ message, problems, saved_version: savedVersion }) {
  */
 async function send(url, fields) {
   try {
-    const { ok, status, data } = await post(url, { version, ...fields }, { timeoutMs: TIMEOUT_MS, multipart: true });
+    let response = await request(url, fields);
+    if (response.data.saved_version && (await adoptOwnVersion())) response = await request(url, fields);
+    const { ok, status, data } = response;
     if (ok) return data;
     if (status === 409) cleanText = null; // The server no longer has the text that this page started with.
     showProblem(data);
   } catch {
+    if ("plan" in fields && fields.plan !== cleanText) {
+      unanswered.add(fields.plan);
+      cleanText = null;
+    }
     showProblem({ message: UNREACHABLE });
   }
   return null;
@@ -97,6 +122,7 @@ async function sendText(button) {
     version = saved.version;
     page = planUrl = saved.location;
     cleanText = sent;
+    unanswered.clear();
     draft.showInHistory(page);
     if (problem.contains(document.activeElement)) text.focus();
     problem.hidden = restoredNotice.hidden = true;
