@@ -11,6 +11,7 @@ NOTES = re.compile(r"\s*(?:speaker\s)?notes?\s*[:：](.*)", re.IGNORECASE)
 DECORATED_NOTES = re.compile(
     rf"\s*+(?:[*_]|<\w+>)*+{NOTE_LABEL}(?:[*_\s]|</\w+>)*+[:：](?:[*_]|</\w+>)*+(.*)", re.IGNORECASE
 )
+LATE_NOTE = re.compile(r"(?<=\s)Notes?:")  # Older versions of reveal.js start the notes here.
 LINE_MARKER = re.compile(r"(?:\s*+(?:[-*+•>]|#++|\d++[.)]))++")
 MARK = r"[\[［]\s*[xXｘＸхХ×✓✔]\s*[\]］]"
 MARKED_OPTION = re.compile(rf"\s*{MARK}\s*(?P<after>.*)|(?P<before>.*\S)\s+{MARK}")
@@ -56,6 +57,8 @@ def check(block: Block) -> list[Omission]:
                 block.mistakes[line.number] = SHOWN_NOTE
             else:
                 doubts.append(Omission(line.number, 'is shown to the class. To make it private, start it with "Note:"'))
+        elif LATE_NOTE.search(without_code(line.text)):
+            doubts.append(Omission(line.number, 'is shown to the class. A private "Note:" must start its line'))
     for question in block.questions:
         if any(STRAY_MARK.search(without_code(option.removeprefix("[x]"))) for option in question.options):
             block.mistakes[question.line_number] = 'has an option that would show its "[x]". Write it as "- [x] Text"'

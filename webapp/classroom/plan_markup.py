@@ -22,8 +22,11 @@ TOKEN = re.compile(
     r"(?P<code>\\.|``.*?``|`[^`\n]*`)|(?P<end>\n)|(?P<comment><!--)"
     rf"|(?P<math>{MATH}|\$\$)|(?P<tag>{TAG})|(?P<mistyped><![–—]|<!-[^-]|(?i:<aside\b))"
     r"|(?P<remark_class>(?<![\w.)\]])(?:\.[A-Za-z][\w-]*+){1,9}\[)|(?P<bracket>[][])"
+    r"|(?<=\])\((?P<image_path>[^()<>\n\"]{1,300}\.(?i:png|jpe?g|gif|webp|svg))\)(?:\{[^{}\n]{0,200}\})?"
 )
 COMMENT_ENDS = re.compile(r"<!--|(?P<closing>-->)")
+BRACKET_ENDS = re.compile(r"\[|(?P<closing>\])")
+CODE_TAG = re.compile(r"</?(?:code|span|b|i|em|strong|mark)\b[^<>]*>")
 HIDING_STYLE = re.compile(r"display\s*:\s*none|visibility\s*:\s*hidden", re.IGNORECASE)
 STYLE_SHEET = re.compile(r"<style\b[^<>]*>([^<]*)", re.IGNORECASE)
 VOID_ELEMENTS = {"img", "br", "hr", "input", "source", "embed", "link", "meta"}
@@ -59,6 +62,7 @@ def is_hidden(attributes: str, hidden_classes: frozenset[str] = frozenset({"hidd
     return (
         "hidden" in values
         or values.get("data-visibility") == "hidden"
+        or "false" in (values.get("v-if"), values.get("v-show"))
         or bool(HIDING_STYLE.search(values.get("style", "")))
         or not hidden_classes.isdisjoint(values.get("class", "").split())
     )
@@ -110,6 +114,10 @@ class MarkupReader:
             return "", self._read_comment(token, number, markup)
         if token["tag"]:
             return self._read_tag(token, number, markup)
+        if token["image_path"]:  # It may have spaces, and be followed by settings such as {width=50%}.
+            return f"(<{token['image_path']}>)", token.end()
+        if token["remark_class"] and self._is_deck and (end := self._read_private_class(token, number, markup)):
+            return "", end
         if token["math"]:
             markup.left_out.append((number, "has math, which is shown as code"))
         elif token["mistyped"]:
@@ -134,20 +142,29 @@ class MarkupReader:
         markup.comments.append((number, self._source[token.end() : end.start()]))
         return end.end()
 
+    def _read_private_class(self, token: re.Match[str], number: int, markup: Markup) -> int:
+        """Return the position after `.notes[text]` or `.hidden[text]`, or 0 for any other class."""
+        classes = token[0].strip(".[").split(".")
+        if "notes" not in classes and self._hidden_classes.isdisjoint(classes):
+            return 0
+        end = self._find_end("[", BRACKET_ENDS, token.end())
+        return self._hide(token, end, "]", number, markup, is_note="notes" in classes)
+
     def _read_tag(self, tag: re.Match[str], number: int, markup: Markup) -> tuple[str, int]:
         name = tag["name"].lower()
         attributes = _parse_attributes(tag["attributes"])
         classes = attributes.get("class", "").split()
         is_note = _is_note(tag)
         if is_note or is_hidden(tag["attributes"], self._hidden_classes):
-            return "", self._read_private_element(tag, number, markup, is_note)
+            if tag["closing"]:
+                return "", tag.end()
+            return "", self._hide(tag, self._find_closing_tag(tag), f"</{tag['name'][:40]}>", number, markup, is_note)
         if self._is_text(tag):
             return tag[0], tag.end()
         if not tag["closing"] and (name == "pre" or "mermaid" in classes) and (end := self._find_closing_tag(tag)):
             if "mermaid" in classes:
                 markup.left_out.append((number, "has a Mermaid diagram, which is shown as code"))
-            code = re.sub(r"</?(?:code|span|b|i|em|strong|mark)\b[^<>]*>", "", self._source[tag.end() : end.start()])
-            return f"\n~~~~~~\n{unescape(code).strip(chr(10))}\n~~~~~~\n", end.end()
+            return self._read_preformatted(self._source[tag.end() : end.start()], number, markup), end.end()
         name = EQUIVALENTS.get(name, name)
         if name in ELEMENTS:
             if attributes.keys() & {"style", "class"}:
@@ -169,20 +186,27 @@ class MarkupReader:
         is_element = name in ELEMENTS or name in EQUIVALENTS or name in OPAQUE_ELEMENTS or name.lower() in ("br", "hr")
         return not (is_element or tag["empty"] or "=" in tag["attributes"] or name in self._closed_names)
 
-    def _read_private_element(self, tag: re.Match[str], number: int, markup: Markup, is_note: bool) -> int:
-        if tag["closing"]:
-            return tag.end()
-        if not (end := self._find_closing_tag(tag)):
-            name = tag["name"][:40]
+    def _hide(
+        self, start: re.Match[str], end: re.Match[str] | None, closer: str, number: int, markup: Markup, is_note: bool
+    ) -> int:
+        """Take what is between two marks off the screen, and return the position after them."""
+        if not end:
             markup.mistakes.append(
-                (number, f'starts a note or hidden text that is never closed. End it with "</{name}>"')
+                (number, f'starts a note or hidden text that is never closed. End it with "{closer}"')
             )
-            return tag.end()
+            return start.end()
         if is_note:
-            markup.notes.append((number, self._source[tag.end() : end.start()]))
+            markup.notes.append((number, self._source[start.end() : end.start()]))
         else:
             markup.left_out.append((number, "has hidden text, which stays hidden"))
         return end.end()
+
+    def _read_preformatted(self, html: str, number: int, markup: Markup) -> str:
+        """Return the inside of a <pre> as a fenced code block."""
+        if "<!--" in html or has_private_element(html):
+            markup.mistakes.append((number, "starts code that has a comment or hidden text in it. Move that below it"))
+        code = unescape(CODE_TAG.sub("", html)).strip("\n")
+        return f"\n~~~~~~\n{code}\n~~~~~~\n"
 
     def _find_closing_tag(self, tag: re.Match[str]) -> re.Match[str] | None:
         name = tag["name"].lower()

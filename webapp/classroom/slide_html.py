@@ -61,6 +61,8 @@ class _Renderer(mistune.HTMLRenderer):
         return f'<img src="{escape(unescape(url))}" alt="{escape(alt)}">'
 
     def inline_html(self, html: str) -> str:
+        if html.startswith("<!--"):  # A stray backtick made it look like code until now.
+            return ""
         tag = SIMPLE_TAG.fullmatch(html)
         return html if tag and tag[1] in ELEMENTS else str(escape(html))
 

@@ -12,11 +12,12 @@ SETTING = re.compile(r"(?!(?i:notes?):)([A-Za-z_][\w-]*):(?:\s+(.*))?")
 DASHES = re.compile(r"-{3,4}\s*")
 ANY_DASHES = re.compile(r" {0,3}-{3,}\s*|--\s*")
 HIDING_NAMES = {"hide", "hidden", "disabled", "exclude"}
-# Any other name could also start a sentence, as in "ack: the job is done".
-KNOWN_NAMES = HIDING_NAMES | {
+MARP_NAMES = {
     *("marp", "theme", "title", "author", "class", "style", "size", "math", "paginate", "header", "footer", "color"),
-    *("layout", "transition", "src", "image", "clicks", "level", "name", "template", "count", "headingdivider"),
+    *("transition", "headingdivider"),
 }
+# Any other name could also start a sentence, as in "ack: the job is done".
+KNOWN_NAMES = HIDING_NAMES | MARP_NAMES | {"layout", "src", "image", "clicks", "level", "name", "template", "count"}
 TOOL_COMMENT = re.compile(r"\.(?:element|slide)\b|fit$|prettier-ignore|markdownlint-")
 CSS_URL = re.compile(r"""url\(["']?(.*?)["']?\)""")
 
@@ -31,9 +32,10 @@ class Settings:
     @property
     def hides_slide(self) -> bool:
         is_template = self.values.get("layout") == "true"  # remark's frame for the slides that follow.
-        return is_template or any(
-            self.values.get(name, "").lower() not in ("", "false", "no", "0") for name in HIDING_NAMES
-        )
+        return is_template or any(self.is_on(name) for name in HIDING_NAMES)
+
+    def is_on(self, name: str) -> bool:
+        return self.values.get(name, "").lower() in ("true", "yes", "on", "1")
 
     @property
     def image(self) -> str:
@@ -59,10 +61,12 @@ def read_slide_settings(lines: list[Line], start: int, *, is_deck: bool, is_rema
     texts = [line.text for line in lines[start:end]]
     if not (is_deck or _starts_with_setting(texts)):
         return Settings(start)
-    if end < len(lines) and not is_remark and _is_yaml(texts):
-        values = _parse(texts)
-        if values.get("layout") != "true" and "background-image" not in values:  # Those are whole slides in remark.
-            return Settings(end + 1, values)
+    closed = Settings(end + 1, _parse(texts))
+    # In remark, settings can be a whole slide, so the dashes below them start the next one.
+    is_whole_slide = is_remark or closed.is_on("layout") or "background-image" in closed.values
+    is_hidden = _starts_with_setting(texts) and (closed.is_on("hide") or closed.is_on("disabled"))
+    if end < len(lines) and (is_hidden or (_is_yaml(texts) and not is_whole_slide)):
+        return closed
     first = last = _skip_blank(lines, start)
     while last < end and _starts_with_setting([lines[last].text]):
         last += 1
@@ -75,8 +79,11 @@ def read_comment(text: str) -> Settings | None:
     texts = [line.strip() for line in text.strip().splitlines()]
     if TOOL_COMMENT.match(text.strip()):
         return Settings(0)
-    first = SETTING.fullmatch(texts[0]) if _starts_with_setting(texts) else None
-    return Settings(0, _parse(texts)) if first and (first[1].startswith("_") or _is_known(first[1].lower())) else None
+    if not _starts_with_setting(texts):
+        return None
+    settings = Settings(0, _parse(texts))
+    name = texts[0].partition(":")[0].lower()
+    return settings if name in MARP_NAMES or name.startswith(("_", "background")) or settings.hides_slide else None
 
 
 def _is_known(name: str) -> bool:

@@ -88,10 +88,13 @@ def test_the_preview_offers_to_make_a_plan_a_deck_and_to_undo_that(app):
         "<!-- 5 minutes is enough for PRIVATE -->",
         "<!-- https://example.org/PRIVATE -->",
         "<!-- TODO: PRIVATE -->",
+        "<!-- hidden: PRIVATE -->",
         "Text <!-- PRIVATE --> text",
         "<!--\n# PRIVATE\n\n---\n```\nPRIVATE --> PRIVATE\n```\n? PRIVATE\n-->",
         "<!--\n<!-- Old -->\nPRIVATE\n-->",
         "???\nPRIVATE\n## PRIVATE",
+        "??? PRIVATE",
+        ".notes[[A] PRIVATE]",
         "Notes:\nPRIVATE\n## PRIVATE",
         "**Note:** PRIVATE",
         "_Speaker notes_:\n\n- PRIVATE",
@@ -123,11 +126,13 @@ def test_remarks_notes_end_at_its_pause():
     [
         "hide: true\n---\n# PRIVATE\n## PRIVATE",
         "layout: center\ndisabled: true # For now\n---\n# PRIVATE",
+        "hide: true\n# Until next term\n---\n# PRIVATE\n???\nHi",
         "exclude: True\n# PRIVATE",
         '<!-- .slide: data-visibility="hidden" -->\n# PRIVATE',
         '<section data-visibility="hidden">\n\n# PRIVATE\n\n</section>',
         "<div hidden><div>PRIVATE</div>\n\n## PRIVATE\n\n</div>",
         'Text <span title="a > b" style="color: red; DISPLAY : none">PRIVATE</span>',
+        '<p v-show="false">PRIVATE</p>',
         '<img hidden src="PRIVATE.png">',
         '<style>.answer { display: none }</style>\n<p class="answer">PRIVATE</p>',
         'PRIVATE\n<!-- .element: style="display:none" -->',
@@ -143,7 +148,15 @@ def test_what_the_author_hid_stays_hidden_and_is_listed(start, hidden):
 
 
 @pytest.mark.parametrize(
-    "text", ["<!-- PRIVATE", "<!-- A --> B is PRIVATE -->", "<!— PRIVATE —>", "<div hidden>PRIVATE", "Who?\n-[x] Ada"]
+    "text",
+    [
+        "<!-- PRIVATE",
+        "<!-- A --> B is PRIVATE -->",
+        "<!— PRIVATE —>",
+        "<div hidden>PRIVATE",
+        "<pre><!-- PRIVATE --></pre>",
+        "Who?\n-[x] Ada",
+    ],
 )
 def test_text_that_may_be_a_note_or_an_answer_stops_a_deck(text):
     assert len(mistakes(f"{DECK}# Acks\n{text}")) == 1
@@ -184,6 +197,8 @@ def test_a_run_on_the_first_slide_gets_an_opening_screen_before_it():
             '<p><code class="math">$a&lt;b_1$</code> and <code class="math">$c&gt;d_1$</code> cost $5 or $6</p>',
         ),
         ('<div class="mermaid">\nA --> B\n</div>', "<pre><code>A --&gt; B\n</code></pre>"),
+        ("![A](a b.png){width=50%}", '<p><img src="a%20b.png" alt="A"></p>'),
+        ("`a\nb` <!-- Hi --> `c`", "<p><code>a b</code>  <code>c</code></p>"),
         ("- [x] Done", "<ul>\n<li>[x] Done</li>\n</ul>"),
     ],
 )
@@ -251,9 +266,10 @@ def test_a_line_that_would_give_away_an_answer_stops_a_plan(text):
     assert len(mistakes(PLAN + text)) == 1
 
 
-def test_a_bullet_that_starts_with_note_is_shown_and_listed_without_a_question():
-    assert "Note: acks" in shown(f"{PLAN}- Note: acks")
-    assert list(listed(f"{PLAN}- Note: acks")) == [4]
+@pytest.mark.parametrize("line", ["- Note: acks", "> Note: acks", "Text. Note: acks"])
+def test_a_note_that_does_not_start_its_line_is_shown_and_listed_without_a_question(line):
+    assert "Note: acks" in shown(PLAN + line)
+    assert list(listed(PLAN + line)) == [4]
 
 
 def test_a_note_in_bold_does_not_swallow_the_question_below_it():
