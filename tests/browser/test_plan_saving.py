@@ -607,12 +607,12 @@ def test_back_from_presenting_a_copy_shows_the_plan_that_was_saved(teach_page):
 def test_a_plan_with_mistakes_is_saved_but_starts_no_class_and_leaves_no_draft(teach_page):
     page = teach_page
     page.goto("/teach/plans/new")
-    page.locator("#plan").fill("## A slide\n<b>")
+    page.locator("#plan").fill("## A slide\n? No options")
 
     button(page, "Start a class").click()
 
     expect(page.get_by_role("alert")).to_contain_text("fix the mistakes")
-    expect_editor(page, "## A slide\n<b>", "Saved")
+    expect_editor(page, "## A slide\n? No options", "Saved")
     expect(page.locator("#preview")).to_contain_text("1 mistake")
     page.go_back()
     expect(page).to_have_url(re.compile("/teach$"))
@@ -621,13 +621,13 @@ def test_a_plan_with_mistakes_is_saved_but_starts_no_class_and_leaves_no_draft(t
 
 def test_starting_a_class_from_the_teach_page_shows_the_plans_mistakes(page):
     name = page.url.split("/")[-1]
-    page.locator("#plan").fill("## A slide\n<b>")
+    page.locator("#plan").fill("## A slide\n? No options")
     save(page)
     leave(page)
 
     page.locator(f"#start-{name}").click()
 
-    expect(page.locator("#plan")).to_have_value("## A slide\n<b>")
+    expect(page.locator("#plan")).to_have_value("## A slide\n? No options")
     expect(page.locator("#preview")).to_contain_text("1 mistake")
 
 
