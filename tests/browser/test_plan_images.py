@@ -1,0 +1,112 @@
+"""Getting images into a plan, and onto the class's screens."""
+
+import zipfile
+
+import pytest
+from browser_helpers import PHONE, Server
+from playwright.sync_api import expect
+
+from tests.decks import SVG, make_zip, picture
+
+KEY = "the-instructor-key-of-these-tests"
+TEXT = "# 队列\n\n## A broker\n![Its parts](img/a%20broker.png)\n"
+SEND_FILE = """(text, [type, name, bytes]) => {
+  const data = new DataTransfer();
+  data.items.add(new File([new Uint8Array(bytes)], name));
+  const options = { bubbles: true, cancelable: true, clipboardData: data, dataTransfer: data };
+  text.dispatchEvent(type === "paste" ? new ClipboardEvent(type, options) : new DragEvent(type, options));
+}"""
+
+
+@pytest.fixture(scope="module")
+def server():
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("QUEUE_LAB_INSTRUCTOR_KEY", KEY)
+        server = Server()
+    with server:
+        yield server
+
+
+@pytest.fixture
+def page(open_page):
+    page = open_page("/teach", errors=("400", "sandboxed"))
+    page.request.post("/teach/sign-in", form={"key": KEY})
+    page.reload()
+    return page
+
+
+def as_file(name, data):
+    return {"name": name, "mimeType": "application/octet-stream", "buffer": data}
+
+
+def upload(page, name, data):
+    page.get_by_label("Plan file").set_input_files(as_file(name, data))
+    page.get_by_role("button", name="Upload").click()
+
+
+def expect_loaded(page, alt):
+    expect(page.get_by_alt_text(alt, exact=True)).not_to_have_js_property("naturalWidth", 0)
+
+
+def download(page):
+    with page.expect_download() as started:
+        page.get_by_role("button", name="Download").click()
+    return started.value
+
+
+def test_a_zip_is_uploaded_with_a_choice_and_its_image_fits_each_screen(page, open_page, violations):
+    upload(page, "notes.docx", b"\xff")
+    expect(page.locator("#upload-problem")).to_contain_text("UTF-8")
+    image = picture(size=(3_000, 4_000))
+    upload(page, "deck.zip", make_zip({"README.md": "# About", "slides.md": TEXT, "img/a broker.png": image}))
+    page.get_by_label("Which one has your slides?").select_option("slides.md")
+    assert violations(page) == []
+    page.get_by_role("button", name="Upload").click()
+    expect_loaded(page, "Its parts")
+
+    name = page.url.split("/")[-1]
+    room_id = page.request.post("/teach", form={"name": name}, headers={"Accept": "application/json"}).json()["id"]
+    student = open_page(f"/class/{room_id}", viewport=PHONE)
+    expect(student.locator("#class-screen")).to_be_visible()
+    page.goto(f"/teach/{room_id}/projector")
+    page.request.post(f"/teach/{room_id}/move", form={"item": 0, "version": 1})
+
+    for screen in (page, student):
+        expect_loaded(screen, "Its parts")
+        expect(screen.get_by_alt_text("Its parts")).to_be_in_viewport(ratio=0.99)
+
+
+def test_images_are_pasted_dropped_and_chosen_and_then_downloaded(page):
+    upload(page, "slides.md", TEXT.encode())
+    text = page.locator("#plan")
+    expect(page.locator("#preview .missing-image")).to_have_text("Its parts")
+    assert download(page).suggested_filename == "队列.md"
+
+    text.evaluate(SEND_FILE, ["drop", "a broker.png", list(picture("red"))])
+    expect_loaded(page, "Its parts")
+
+    text.press("Control+End")
+    text.evaluate(SEND_FILE, ["paste", "image.png", list(picture("blue"))])
+    expect(page.locator("#status")).to_contain_text("alt text")
+    page.keyboard.type("Two workers")
+    expect_loaded(page, "Two workers")
+
+    with page.expect_file_chooser() as chooser:
+        page.get_by_role("button", name="Add an image").click()
+    chooser.value.set_files([as_file("notes.pdf", b"%PDF"), as_file("the-queue.svg", SVG)])
+    expect_loaded(page, "the queue")
+    expect(page.locator("#image-problem")).to_contain_text("notes.pdf wasn't added")
+
+    saved = download(page)
+    assert saved.suggested_filename == "队列.zip"
+    assert len(zipfile.ZipFile(saved.path()).namelist()) == 4
+    page.get_by_role("button", name="Save", exact=True).click()
+    expect(page.locator("#save-state")).to_have_text("Saved")
+
+
+def test_an_svg_runs_no_script_when_it_is_opened_directly(page):
+    svg = SVG.replace(b"<rect", b"<script>document.documentElement.id = 'ran'</script><rect")
+    upload(page, "deck.zip", make_zip({"a.md": "# A\n\n## B\n![Shape](a.svg)", "a.svg": svg}))
+    page.goto(page.get_by_alt_text("Shape").get_attribute("src"))
+
+    assert page.evaluate("[document.documentElement.tagName, document.documentElement.id]") == ["svg", ""]
