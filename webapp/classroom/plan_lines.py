@@ -2,6 +2,7 @@
 
 import re
 from dataclasses import dataclass
+from textwrap import dedent
 from typing import NamedTuple
 
 FENCE = re.compile(r"\s*(?:[-*+] +|\d+[.)] +)?(`{3,}+(?!.*`)|~{3,})(.*)")
@@ -32,10 +33,13 @@ class Omission:
 
 
 def read_lines(text: str) -> list[Line]:
-    """Return a plan's lines. Outside code, the marks that start a line are in ASCII, however they were typed."""
+    """Return a plan's lines, without any margin that they all share.
+
+    Outside code, the marks that start a line are in ASCII, however they were typed.
+    """
     numbered = [
         (number, part)
-        for number, line in enumerate(re.split("\r\n?|\n", text), start=1)
+        for number, line in enumerate(dedent(re.sub("\r\n?", "\n", text)).split("\n"), start=1)
         for part in OTHER_LINE_ENDS.split(line)
     ]
     plain = [_with_plain_marks(line) for _, line in numbered]
@@ -58,6 +62,8 @@ def without_code(text: str) -> str:
 def _with_plain_marks(text: str) -> str:
     if text.isascii():
         return text
+    if not text[len(text.rstrip()) :].isascii():
+        text = text.rstrip()
     rest = LEADING_MARKS.sub("", text, count=1)
     marks = text.removesuffix(rest)
     return marks.translate(PLAIN_MARKS) + rest if marks.strip() else text

@@ -12,7 +12,7 @@ from itertools import accumulate
 from webapp.classroom.plan_lines import Line
 from webapp.classroom.slide_html import ATTRIBUTES, ELEMENTS, MATH
 
-QUOTED = r""""(?:[^"\n]|\n(?!\n))*+"|'(?:[^'\n]|\n(?!\n))*+'"""
+QUOTED = r"""“[^“”\n]*+”|"(?:[^"\n]|\n(?!\n))*+"|'(?:[^'\n]|\n(?!\n))*+'"""
 ATTRIBUTE = re.compile(rf"""((?!/>)[-#]?[^\s"'<>=#-](?:(?!/>)[^\s"'<>=])*+)(?:\s*+=\s*+({QUOTED}|[^\s"'<>]++))?""")
 TAG = (
     r"<(?P<closing>/)?(?P<name>[A-Za-z][\w.:-]*+)(?=\s|/?>)"
@@ -247,7 +247,7 @@ def _is_note(tag: re.Match[str]) -> bool:
 
 
 def _parse_attributes(text: str) -> dict[str, str]:
-    return {name.lower(): unescape(value.strip("\"'")) for name, value in ATTRIBUTE.findall(text)}
+    return {name.lower(): unescape(value.strip("\"'“”‘’")) for name, value in ATTRIBUTE.findall(text)}
 
 
 def _write_tag(name: str, attributes: dict[str, str], is_closing: bool) -> str:

@@ -133,6 +133,7 @@ def test_remarks_notes_end_at_its_pause():
         "<div hidden><div>PRIVATE</div>\n\n## PRIVATE\n\n</div>",
         'Text <span title="a > b" style="color: red; DISPLAY : none">PRIVATE</span>',
         '<p v-show="false">PRIVATE</p>',
+        "<p style=“display: none”>PRIVATE</p>",
         '<img hidden src="PRIVATE.png">',
         '<style>.answer { display: none }</style>\n<p class="answer">PRIVATE</p>',
         'PRIVATE\n<!-- .element: style="display:none" -->',
@@ -288,6 +289,18 @@ def test_a_run_that_names_its_last_step_starts_at_its_beginning_if_it_has_a_ques
 
     assert lesson_plans.parse(text).items[0].question.asked_at == 1
     assert list(listed(text)) == [4]
+
+
+@pytest.mark.parametrize(
+    ("typed", "saved"), [(" ", "\u00a0"), (" ", "\u3000"), ("\n", " \u00a0\n"), ("\n", "\n  "), ("\n", "\n\u200f")]
+)
+def test_a_deck_is_the_same_with_other_spaces(typed, saved):
+    text = f"\n{DECK}# Acks\n```\nx\n```\n{QUESTION}Note: PRIVATE\n"
+    text += "---\nhide: true\n---\nPRIVATE\n---\n<!-- 4 min /outbox -->"
+    other = text.replace(typed, saved)
+
+    assert shown(other).replace("\u200f", "").replace("&nbsp;", " ").split() == shown(text).split()
+    assert lesson_plans.parse(other).minutes == 5
 
 
 def test_one_slide_has_a_limit_that_leaves_out_its_embedded_images():
