@@ -9,8 +9,8 @@ from functools import lru_cache
 from typing import Self
 from urllib.parse import parse_qsl, urlencode, urlsplit
 
-PLAYBACK_FIELDS = ("step", "move", "to", "view", "play", "pace")
-VIEW_FIELDS = (*PLAYBACK_FIELDS, "tab", "scene", "tried", "skip", "highlights", "was", "optional_crash")
+PLAYBACK_FIELDS = ("step", "move", "to", "view", "play", "pace", "tab")
+VIEW_FIELDS = (*PLAYBACK_FIELDS, "scene", "tried", "skip", "highlights", "was", "optional_crash")
 """The query fields that choose how a run is shown. All other fields are the run's settings."""
 
 

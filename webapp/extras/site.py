@@ -6,6 +6,7 @@ from webapp.extras.playground import views as playground
 from webapp.extras.real_queues import views as real_queues
 from webapp.extras.troubleshoot import views as troubleshoot
 from webapp.extras.troubleshoot.search import search_with_causes
+from webapp.http import embeds
 
 
 def install(app: Flask) -> None:
@@ -13,4 +14,5 @@ def install(app: Flask) -> None:
     app.register_blueprint(playground.bp)
     app.register_blueprint(real_queues.bp)
     app.register_blueprint(troubleshoot.bp)
+    embeds.register(app, playground.bp, real_queues.bp)
     app.extensions["get_search"] = search_with_causes

@@ -4,7 +4,7 @@ import re
 from typing import Any
 from urllib.parse import quote
 
-from flask import Flask, Response, current_app, jsonify, redirect, render_template, request
+from flask import Flask, Response, current_app, g, jsonify, redirect, render_template, request
 from flask.typing import ResponseReturnValue
 from werkzeug.exceptions import (
     BadRequest,
@@ -15,6 +15,7 @@ from werkzeug.exceptions import (
     SecurityError,
 )
 
+from webapp.http import embeds
 from webapp.http.exceptions import BadRequestError, NotFoundError
 from webapp.http.urls import link
 
@@ -46,6 +47,10 @@ def error_response(
         case "text/plain":
             response = Response(message + "\n", mimetype="text/plain")
         case _:
+            # A stage that shows the problems in its Settings form is already an embed.
+            if embeds.is_requested() and not g.get("may_be_framed", False):
+                g.may_be_framed = True
+                template = "embed_error.html"
             response = Response(render_template(template, title=title, message=message, **(context or {})))
     response.status_code = status
     response.vary.add("Accept")

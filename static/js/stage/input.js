@@ -2,6 +2,7 @@
 // The entry point of every page with a stage. It turns clicks, forms and keys into changes of the stage.
 // The links and forms all work without it too.
 
+import { leaveFrame } from "../lib/leave-frame.js";
 import { readShortcut } from "../lib/shortcuts.js";
 import { showStatus } from "../lib/status.js";
 import { go, showPressed } from "./navigation.js";
@@ -205,6 +206,15 @@ const hasModifier = (event) => event.altKey || event.ctrlKey || event.metaKey ||
 const followKey = (link) => go(urlOf(link), { source: link });
 
 /**
+ * Take a step in an embed. Past either end of the run, give the keys back to the page around it.
+ * @type {Follow}
+ */
+async function stepOrLeave(link) {
+  if (link.matches("[aria-disabled]")) leaveFrame(link.id === "step-back" ? "back" : "next");
+  else await followKey(link);
+}
+
+/**
  * Return the ID of the link that a keydown event should follow, if any.
  * @param {PageEvent} event
  */
@@ -221,7 +231,9 @@ listen(window, "keydown", (event) => {
   const link = id && document.getElementById(id);
   if (!link) return;
   event.preventDefault();
-  if (!event.repeat || !stage().ariaBusy) press(link, followKey);
+  // A key that is held down stops at the end of the run.
+  const mayLeave = document.body.matches(".embed") && !event.repeat;
+  if (!event.repeat || !stage().ariaBusy) press(link, mayLeave ? stepOrLeave : followKey);
 });
 
 /** Return whether any part of the run is in view, such as its diagram, its tabs or its charts. */

@@ -93,6 +93,8 @@ class PlaygroundView(Playback):
         story, rest = ("log", "charts") if self.result.detailed else ("charts", "log")
         if self.mode == "page":
             return ("outcome", story, rest) if self.step == self.last else (story, "outcome", rest)
+        if self.is_bare_embed:
+            return ()
         if self.mode == "embed" or (self.mode == "present" and story == "charts"):
             return (story,)
         return ()
