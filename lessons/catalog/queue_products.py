@@ -78,8 +78,6 @@ class ProductSetting:
     """What to add to the playground's number to get the product's. Celery's max_retries is attempts - 1."""
     hint: str = ""
     """What to enter in the playground's field, if that isn't simply this setting's value."""
-    when_zero: str = ""
-    """The line of configuration to show for a value of 0, if the product uses a different setting for that case."""
     broker: str = ""
     """The broker that `name` applies to, if the product's `other_brokers` have other names."""
     other_brokers: Sequence["ProductSetting"] = ()
@@ -87,8 +85,6 @@ class ProductSetting:
     """The lowest value. Only the troubleshooting forms check it."""
     maximum: str = ""
     """The highest value. A setting that has one can't be "never"."""
-    includes_wait: bool = False
-    """Whether workers usually fetch jobs ahead, so that this lease also runs while a job waits its turn."""
 
     # The remaining fields are used only for a product that has a `Preset`.
     default: str = ""
@@ -113,8 +109,6 @@ class ProductSetting:
         `value` is a count or a duration in ms. `text` is the same value in words, and is used if the setting has
         neither a `unit` nor an `offset`.
         """
-        if self.when_zero and not value:
-            return self.when_zero
         if self.unit:
             text = f"{value / UNITS_MS[self.unit]:.12g}"
         elif self.offset:

@@ -30,6 +30,20 @@ def format_duration(ms: int) -> str:
     return _format_in_two_units(ms, "d", "h")
 
 
+def format_exact_duration(ms: int) -> str:
+    """Format a duration like `format_duration`, but without rounding: "1 h 59 min 1 s", "2 min 0.5 s"."""
+    if ms < 120_000:
+        return format_duration(ms)
+    parts = []
+    for unit in ("d", "h", "min") if ms >= 2 * UNITS_MS["d"] else ("h", "min"):
+        whole, ms = divmod(ms, MS_BY_NAME[unit])
+        if whole:
+            parts.append(f"{whole} {unit}")
+    if ms:
+        parts.append(f"{ms / 1_000:g} s")
+    return " ".join(parts)
+
+
 def _format_in_two_units(ms: int, large: str, small: str) -> str:
     """Return "2 min 10 s", or "2 min" if nothing is left over. The smaller unit is rounded down."""
     whole, rest_ms = divmod(ms, MS_BY_NAME[large])

@@ -49,6 +49,44 @@ def test_developer_goes_from_a_symptom_to_the_value_to_set(open_page, violations
     assert not js or violations(page) == []
 
 
+@pytest.mark.parametrize("js", [True, False])
+def test_run_apply_and_enter_each_keep_the_stack_and_the_numbers(open_page, js):
+    page = open_page("/troubleshoot/lease-too-short", js=js)
+    duration, stack, answer = (
+        page.get_by_label("Job duration"),
+        page.get_by_label("Your stack"),
+        page.locator(".answer"),
+    )
+    stack.select_option("SQS")
+    duration.fill("10 min")
+    page.get_by_role("button", name="Run", exact=True).click()
+    expect(answer).to_contain_text("VisibilityTimeout = 900")
+
+    duration.fill("20 min")
+    for title in ("Celery", "Laravel"):  # Celery has no form here.
+        stack.select_option(title)
+        page.get_by_role("button", name="Apply").click()
+        expect(page.locator(".chosen dt")).to_have_text(title)
+    expect(answer).to_contain_text("retry_after = 1800")
+
+    duration.fill("30 min")
+    duration.press("Enter")
+    expect(answer).to_contain_text("retry_after = 2700")
+    expect(page).to_have_url(re.compile("#numbers$"))
+
+
+def test_comparison_keeps_the_question_and_the_ticked_queues(open_page, violations):
+    page = open_page("/in-your-stack?about=commit")
+    page.get_by_label("Celery", exact=True).check()
+    page.get_by_role("button", name="Show answers").click()
+    expect(page).to_have_url(re.compile(r"\?with=celery&about=commit#commit$"))
+
+    page.get_by_label("SQS", exact=True).check()
+    page.locator("button[value=ack]").click()
+    expect(page.locator("#ack h3")).to_have_text(["Celery", "SQS"])
+    assert violations(page) == []
+
+
 def test_visitor_corrects_a_mistake_and_replays_the_run(open_page, violations):
     page = open_page("/playground?duration=45s&pace=20", errors=("400",))
     page.get_by_test_id("play").click()

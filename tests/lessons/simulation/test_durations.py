@@ -1,6 +1,6 @@
 import pytest
 
-from lessons.simulation.durations import duration_to_text, format_duration, parse_duration
+from lessons.simulation.durations import duration_to_text, format_duration, format_exact_duration, parse_duration
 
 
 @pytest.mark.parametrize(
@@ -23,8 +23,14 @@ from lessons.simulation.durations import duration_to_text, format_duration, pars
 def test_durations_are_parsed_formatted_and_survive_a_round_trip(text, ms, shown):
     assert parse_duration(text) == ms
     assert format_duration(ms) == shown
+    assert format_exact_duration(ms) == shown
     assert parse_duration(shown) == ms
     assert parse_duration(duration_to_text(ms)) == ms
+
+
+@pytest.mark.parametrize("text", ["2 min 0.5 s", "1 h 1 s", "47 h 59 min 59.999 s", "2 d 1 min"])
+def test_exact_duration_leaves_nothing_out(text):
+    assert format_exact_duration(parse_duration(text)) == text
 
 
 @pytest.mark.parametrize(

@@ -31,10 +31,14 @@ def test_query_selects_products_and_questions(soup, query, expected):
     assert shown(soup(f"{URL}?{query}")) == expected
 
 
-def test_question_links_keep_the_selected_products(soup):
-    link = soup(f"{URL}?with=celery&with=sqs").select_one(".stack-choice nav a")
+@pytest.mark.parametrize(
+    ("query", "button", "about"),
+    [("about=commit", ".primary", "commit"), ("", ".primary", None), ("with=sqs", "nav button", KEYS[0])],
+)
+def test_every_button_sends_the_ticked_products_and_the_question(soup, query, button, about):
+    form = soup(f"{URL}?{query}").select_one("[name=with]").find_parent("form")
 
-    assert shown(soup(link["href"])) == {KEYS[0]: ["Celery", "SQS"]}
+    assert form.select_one(button).get("value") == about
 
 
 def test_answer_shows_its_documentation_version(soup):

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from flask import Blueprint, render_template, request
+from flask import Blueprint, redirect, render_template, request
 from flask.typing import ResponseReturnValue
 from markupsafe import Markup
 
@@ -12,6 +12,7 @@ from lessons.catalog import contents
 from lessons.catalog.queue_products import QueueProduct
 from lessons.extras.playground import cause_runs
 from lessons.extras.playground.calculators import CALCULATORS, INPUTS
+from lessons.extras.playground.presets import GENERIC
 from lessons.extras.troubleshoot import causes
 from lessons.extras.troubleshoot.causes import Cause
 from lessons.extras.troubleshoot.symptoms import SYMPTOMS, SYMPTOMS_BY_SLUG, Symptom
@@ -69,14 +70,24 @@ def _symptom_page(symptom: Symptom) -> str:
 
 def _cause_page(cause: Cause) -> ResponseReturnValue:
     """Show a cause with its broken and fixed runs, using the numbers in the query if it has a form."""
-    product = _chosen_product(dict.fromkeys(INPUTS, ()) if cause.slug in CALCULATORS else {})
+    has_calculator = cause.slug in CALCULATORS
+    form_fields = {**dict.fromkeys(INPUTS, ()), "typed_for": (*causes.stacks(), "")}
+    product = _chosen_product(form_fields if has_calculator else {})
+    numbers = {name: text for name, text in request.args.items() if name in INPUTS}
+    if "typed_for" in request.args:  # The form was sent, and names the product whose example and units it showed.
+        old = causes.stacks().get(request.args["typed_for"], GENERIC)
+        numbers = cause_runs.move_numbers(cause, numbers, old, product or GENERIC)
+        return redirect(build_url(link(cause.url), {"with": product.slug, **numbers} if product else numbers), 303)
     is_possible = not cause.why_not(product)
-    comparison = cause_runs.compare(cause, product, request.args, get_result) if is_possible else None
+    comparison = cause_runs.compare(cause, product, numbers, get_result) if is_possible else None
     html = _render_page(
         "cause.html",
         product,
         cause=cause,
         comparison=comparison,
+        has_calculator=has_calculator,
+        numbers=numbers,
+        generic_url=build_url(link(cause.url), numbers) + "#numbers",
         find_cause=causes.cause,
         render_run=lambda run: render_summary(run.title, run.setup, cause.show),
         playground_url=lambda run: build_url(link("/playground"), run.setup.query),
