@@ -96,11 +96,12 @@ def expect_one_receipt(moment: Moment) -> Outcome:
 
     sentences = []
     missing = []
+    unsent = "was never sent" if moment.finished else "hasn't been sent"
     for order, customer in customers.items():
         if counts[order]:
             sentences.append(describe_receipts(customer, order, counts[order]))
         else:
-            sentences.append(f"{customer} paid for order {order}, but the receipt was never sent.")
+            sentences.append(f"{customer} paid for order {order}, but the receipt {unsent}.")
             missing.append(order)
     summary = " ".join(sentences) or "No receipt was enqueued or sent."
 

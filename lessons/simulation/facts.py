@@ -164,13 +164,17 @@ class ClockAdvanced(Fact):
 
 @event
 class LeaseExpired(Fact):
-    """The lease of `holder` expired at `expired_at_ms`. The job can be claimed again from `run_at_ms`."""
+    """The lease of `holder` expired at `expired_at_ms`. The job can be claimed again from `run_at_ms`.
+
+    If `was_last`, it can't, because it has no attempts left. The queue's next sweep will dead-letter it.
+    """
 
     label = "lease expired"
     job: JobRef
     holder: str
     expired_at_ms: int
     run_at_ms: int
+    was_last: bool = False
 
 
 # Queues. Where a fact has a `holder`, it names another worker that holds the job's lease at that moment.
@@ -253,7 +257,11 @@ class StaleReportRejected(Fact):
 
 @event
 class RetryScheduled(Fact):
-    """A job failed and will be retried at `run_at_ms`. `failures` is how many attempts count toward the limit."""
+    """A job failed and will be retried at `run_at_ms`. `failures` is how many attempts count toward the limit.
+
+    `attempt` is the queue's count. If `late`, it isn't the attempt that failed: the job has been claimed again or
+    replayed since the actor claimed it.
+    """
 
     label = "retry"
     job: JobRef
@@ -263,11 +271,12 @@ class RetryScheduled(Fact):
     max_attempts: int
     run_at_ms: int
     holder: str | None
+    late: bool = False
 
 
 @event
 class DeadLettered(Fact):
-    """A job moved to the dead-letter queue. `at` is the queue method that moved it."""
+    """A job moved to the dead-letter queue. `at` is the queue method that moved it. For `late`, see RetryScheduled."""
 
     label = "dead letter"
     job: JobRef
@@ -278,6 +287,7 @@ class DeadLettered(Fact):
     failures: int
     max_attempts: int
     holder: str | None
+    late: bool = False
 
 
 @event

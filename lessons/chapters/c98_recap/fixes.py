@@ -110,7 +110,7 @@ def _another_click(moment: Moment) -> Fix | None:
     charge = moment.latest(facts.SideEffect, kind="charge")
     if not charge:
         return None
-    clicks = len(moment.at(charge).steps(facts.Noted, topic="click"))
-    if clicks > 1:
+    if len(moment.at(charge).steps(facts.Noted, topic="click")) > 1:
+        clicks = len(moment.steps(facts.Noted, topic="click"))
         return Fix("a new click", f"she safely clicked Pay {times(clicks)}", [charge])
     return None

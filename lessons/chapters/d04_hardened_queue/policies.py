@@ -156,7 +156,7 @@ def _scenario(
     return Scenario(
         name=name,
         title=title,
-        intro=f"Ada should get a receipt. A lease lasts 30 s, and a job gets {MAX_ATTEMPTS} attempts.",
+        intro=f"Ada should get a receipt. A lease lasts 30 s, and the attempt limit is {MAX_ATTEMPTS}.",
         Params=settings,
         run=run,
         diagram=diagram.draw,

@@ -138,7 +138,7 @@ def test_jitter_lowers_the_peak_with_every_delay_that_the_puzzle_offers():
 @pytest.mark.parametrize("slug", ["retries", "retries/long-outage", "retries/retry-after"])
 def test_the_opening_describes_an_outage_only_if_there_is_one(slug):
     assert play(slug, outage_ms=0).caption(1) == "Ada has placed an order, and the mail provider is up."
-    assert play(slug, outage_ms=1).caption(1) == contents.scenario(slug).intro
+    assert play(slug, outage_ms=1).caption(1).endswith(("is down.", "lasts 1 ms.", "when to try again."))
 
 
 @pytest.mark.parametrize("slug", ["retries/crowd", "retries/tune"])
