@@ -1,7 +1,8 @@
 """Give a learner's code a disk on which it can write a log, but can't keep state.
 
 What the code writes is discarded, and the machine's own files are hidden, so no run or check leaves anything for the
-next. Code that both writes a file and looks at it would notice, so it is refused.
+next. Code that reads a file that it writes would notice, so it is refused. Code that only asks whether that file exists
+is checked with both answers. They make no difference to a log's writer, and code whose verdict they change is refused.
 """
 
 import builtins
@@ -14,12 +15,12 @@ import tempfile
 from collections.abc import Callable, Iterator
 from itertools import takewhile
 from os.path import abspath
-from stat import S_ISREG
+from stat import S_IFREG, S_ISREG
 from traceback import walk_stack
 from types import FrameType
 from typing import Any
 
-from lessons.build_it.program import FILENAME, NO_FILES, CodeError, Program, current_line
+from lessons.build_it.program import FILENAME, NO_FILES, CodeError, Program, current_line, is_loading
 
 Function = Callable[..., Any]
 Replacement = tuple[object, str, Function]
@@ -28,6 +29,7 @@ Replacement = tuple[object, str, Function]
 FILE_MODULES = {"os", "genericpath", "ntpath", "posixpath", "pathlib", "codecs", "configparser", "glob", "shutil"}
 """These look at a file because their caller asks. Other modules, such as `linecache`, have files of their own."""
 WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT
+EMPTY_FILE = os.stat_result((S_IFREG | 0o644, 0, 0, 1, 0, 0, 0, 0, 0, 0))
 
 
 class Files:
@@ -36,8 +38,14 @@ class Files:
     def __init__(self, program: Program) -> None:
         self._program = program
         self._written: set[str] = set()
-        self._inspected: set[str] = set()
+        self._read: set[str] = set()
         """In both sets, `folder/*` stands for the list of a folder's files."""
+        self._tested: set[str] = set()
+        """The paths whose existence or status the code has asked for."""
+        self.suspicion: CodeError | None = None
+        """Set once the code has both written and tested a path. It is the verdict if that path turns out to matter."""
+        self.written_files_exist = False
+        """The answer to such a test."""
         self._folders: dict[str, int | None] = {}
         """The folders that the file's functions have created, each with the line that first did."""
         if "tempfile" in program.words:
@@ -50,8 +58,9 @@ class Files:
         yield os, "open", self._open_descriptor
         yield os, "fsync", lambda real, descriptor: None  # The null device can't be synchronized.
         yield os, "mkdir", self._make_folder
-        yield os, "stat", self._inspect
-        yield os, "lstat", self._inspect
+        yield os, "utime", lambda real, path, *args, **kwargs: self._note_write(path)  # `Path.touch` calls this.
+        yield os, "stat", self._stat
+        yield os, "lstat", self._stat
         yield os, "access", self._test
         yield os.path, "exists", self._test  # On Windows, these two don't call `os.stat`.
         yield os.path, "isfile", self._test
@@ -67,45 +76,54 @@ class Files:
 
     def _open(self, real: Function, file: Any, mode: str = "r", *args: Any, **kwargs: Any) -> Any:
         if not _is_path(file) or not set(mode) & set("wax+"):
-            return self._inspect(real, file, mode, *args, **kwargs)
-        if set(mode) & set("x+"):  # These modes read, or find out whether the file exists.
+            return self._inspect(self._read, real, file, mode, *args, **kwargs)
+        if set(mode) & set("xr"):  # "x" and "r+" depend on whether the file exists.
             self._program.refuse(NO_FILES)
-        path = abspath(os.fsdecode(file))
-        self._note(self._written, path, os.path.join(os.path.dirname(path), "*"))
-        return real(os.devnull, mode, *args, **kwargs)
+        self._note_write(file)
+        log = real(os.devnull, mode, *args, **kwargs)
+        if "+" in mode:
+            binary: Any = getattr(log, "buffer", log)
+            raw = getattr(binary, "raw", binary)  # Every way to read ends here.
+            raw.read = raw.readall = raw.readinto = lambda *args: self._program.refuse(NO_FILES)
+        return log
 
     def _open_descriptor(self, real: Function, path: Any, flags: int, *args: Any, **kwargs: Any) -> Any:
         if flags & WRITE_FLAGS and _is_path(path):
             self._program.refuse(NO_FILES)
-        return self._inspect(real, path, flags, *args, **kwargs)
+        return self._inspect(self._read, real, path, flags, *args, **kwargs)
 
     def _make_folder(self, real: Function, path: Any, *args: Any, **kwargs: Any) -> None:
         """Create nothing. The top level can ask for any folder, because its log may never be needed."""
-        codes = (frame.f_code for frame, _ in walk_stack(sys._getframe()))
-        if not any(code.co_filename == FILENAME and code.co_name == "<module>" for code in codes):
+        if not is_loading():
             self._folders.setdefault(abspath(os.fsdecode(path)), current_line())
 
-    def _inspect(self, real: Function, path: Any, *args: Any, **kwargs: Any) -> Any:
+    def _inspect(self, paths: set[str], real: Function, path: Any, *args: Any, **kwargs: Any) -> Any:
         if not _is_path(path) or _is_time_zone(path):
             return real(path, *args, **kwargs)
         callers = _list_callers()
         if "logging.handlers" in callers[:1]:  # A handler that rotates its file should find the one that it opened.
             return real(os.devnull, *args, **kwargs)
         if all(caller.partition(".")[0] in FILE_MODULES for caller in callers):
-            self._note(self._inspected, abspath(os.fsdecode(path)))
+            full_path = abspath(os.fsdecode(path))
+            self._note(paths, full_path)
+            if self.written_files_exist and full_path in self._written:  # `_note` has refused a read, so it's a test.
+                return EMPTY_FILE
             if _is_real_file(path):
                 raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), os.fspath(path))
         return real(path, *args, **kwargs)
 
-    def _test(self, real: Function, path: Any, *args: Any, **kwargs: Any) -> Any:
+    def _stat(self, real: Function, path: Any, *args: Any, **kwargs: Any) -> Any:
+        return self._inspect(self._tested, real, path, *args, **kwargs)
+
+    def _test(self, real: Function, path: Any, *args: Any, **kwargs: Any) -> bool:
         try:
-            return self._inspect(real, path, *args, **kwargs)
+            return bool(self._stat(real, path, *args, **kwargs))
         except FileNotFoundError:
             return False
 
     def _list(self, real: Function, path: Any = ".") -> Any:
         if _is_path(path):
-            self._note(self._inspected, os.path.join(abspath(os.fsdecode(path)), "*"))
+            self._note(self._read, os.path.join(abspath(os.fsdecode(path)), "*"))
         return real(path)
 
     def _connect(self, real: Function, database: Any, *args: Any, **kwargs: Any) -> Any:
@@ -113,10 +131,17 @@ class Files:
             self._program.refuse(NO_FILES)
         return real(database, *args, **kwargs)
 
+    def _note_write(self, file: Any) -> None:
+        if _is_path(file):
+            path = abspath(os.fsdecode(file))
+            self._note(self._written, path, os.path.join(os.path.dirname(path), "*"))
+
     def _note(self, paths: set[str], *new_paths: str) -> None:
         paths.update(new_paths)
-        if not self._written.isdisjoint(self._inspected):
+        if not self._written.isdisjoint(self._read):
             self._program.refuse(NO_FILES)
+        if not self.suspicion and not self._written.isdisjoint(self._tested):
+            self.suspicion = CodeError(NO_FILES, current_line())
 
 
 def _is_path(file: object) -> bool:

@@ -18,35 +18,35 @@ from traceback import walk_stack
 from typing import NoReturn
 
 from lessons.build_it.files import Files, Replacement
-from lessons.build_it.program import FILENAME, NO_FILES, NO_PROGRAMS, NO_THREADS, Program
+from lessons.build_it.program import FILENAME, NO_FILES, NO_PROGRAMS, NO_THREADS, Program, current_line, is_loading
 from lessons.build_it.simulated_modules import WAITS_FOREVER, use_utc
 
 NO_ENVIRONMENT = (
-    "Build it can't check code that changes `os.environ`. A crash would lose the change, and no other process would "
-    "see it. Keep state in a table, and give a setting its default with `os.environ.get(name, default)`."
+    "Build it can't check code that keeps state in `os.environ`. A crash would lose it, and no other process would "
+    "see it. Keep state in a table. Only the top of the file can set a variable, and only to a fixed value."
 )
 REFUSED_FUNCTIONS = (
     (NO_THREADS, threading.Thread, "start"),
     (NO_THREADS, _thread, "start_new start_new_thread start_joinable_thread"),
     (NO_PROGRAMS, os, "execv execve fork forkpty popen posix_spawn posix_spawnp startfile system"),
-    (NO_ENVIRONMENT, os, "putenv unsetenv"),
-    (NO_FILES, os, "chdir chmod link mkfifo remove rename replace rmdir symlink truncate unlink utime"),
+    (NO_FILES, os, "chdir chmod link mkfifo remove rename replace rmdir symlink truncate unlink"),
 )
 """Each message, with the owner and the names of the functions that get it. Not every platform has them all."""
 
 
 @contextmanager
-def enforce_refusals(program: Program) -> Iterator[None]:
+def enforce_refusals(program: Program) -> Iterator[Files]:
     """Surround a whole check, and keep the machine's files and time zone out of it.
 
     Raises CodeError at its end if anything was refused.
     """
     files = Files(program)
     with use_utc(), ExitStack() as stack:
+        stack.callback(program.environment.reset)
         for owner, name, stand_in in [*_list_refusals(program), *files.list_replacements()]:
             if hasattr(owner, name):
                 stack.enter_context(_replace(owner, name, stand_in))
-        yield
+        yield files
         if program.may_have_finalizers:  # A full collection is too slow to do for every file.
             gc.collect()
     program.raise_if_refused()
@@ -71,11 +71,18 @@ def _list_refusals(program: Program) -> Iterator[Replacement]:
     for message, owner, names in REFUSED_FUNCTIONS:
         for name in names.split():
             yield owner, name, partial(_refuse, program, message)
+    yield os, "putenv", partial(_change_variable, program)
+    yield os, "unsetenv", partial(_change_variable, program)
     yield threading.Condition, "wait", partial(_wait, program)  # Event, Queue and Future all wait here.
 
 
 def _refuse(program: Program, message: str, /, *args: object, **kwargs: object) -> NoReturn:
     program.refuse(message)
+
+
+def _change_variable(program: Program, real: Callable[..., None], name: object, value: object = None) -> None:
+    if not (is_loading() and program.environment.note_change(name, value, current_line())):
+        program.refuse(NO_ENVIRONMENT)
 
 
 def _wait(

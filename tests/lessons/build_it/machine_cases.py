@@ -31,25 +31,29 @@ def worker(db, queue, mailer):
 """
 
 FILES = "Build it can't check code that keeps state in a file."
-ENVIRONMENT = "Build it can't check code that changes `os.environ`."
+ENVIRONMENT = "Build it can't check code that keeps state in `os.environ`."
 PROGRAMS = "Build it can't check code that starts another program."
 WAIT = "This line would wait forever"
 REFUSED = {
-    "marker file": (FILES, f"if not Path('sent').exists():\n    Path('sent').touch()  {MARK}"),
-    "text file": (FILES, f"if not os.path.isfile('sent'):\n    Path('sent').write_text('yes')  {MARK}"),
+    "marker file": (FILES, f"if Path('sent').exists(): return queue.ack(job.token)\nPath('sent').touch()  {MARK}"),
+    "text file": (FILES, f"if os.path.isfile('sent'): return\nPath('sent').write_text('yes')  {MARK}"),
+    "list in a file": (FILES, f"if os.path.exists('sent'): open('sent').read()  {MARK}\nopen('sent', 'a').close()"),
     "JSON file": (FILES, f"try: json.load(open('sent'))\nexcept OSError: pass\nopen('./sent', 'w').close()  {MARK}"),
     "log that is read back": (FILES, f"open('shop.log', 'a').close()\nPath('shop.log').read_text()  {MARK}"),
     "handler's log that is read back": (FILES, f"logging.FileHandler('a.log').close()\nos.stat('a.log')  {MARK}"),
     "listed folder": (FILES, f"list(Path().glob('sent-*'))\nopen('sent-1', 'w').close()  {MARK}"),
     "lock file": (FILES, f"open('lock', 'x')  {MARK}"),
-    "file for update": (FILES, f"open('sent', 'a+')  {MARK}"),
+    "file for update": (FILES, f"open('sent', 'r+')  {MARK}"),
+    "log that is read while open": (FILES, f"with open('sent', 'a+') as log: log.seek(0); log.read()  {MARK}"),
+    "log whose lines are read": (FILES, f"with open('sent', 'a+') as log: list(log)  {MARK}"),
+    "binary log whose lines are read": (FILES, f"with open('sent', 'w+b') as log: list(log)  {MARK}"),
     "descriptor": (FILES, f"os.open('lock', os.O_CREAT | os.O_EXCL)  {MARK}"),
     "folder": (FILES, f"os.mkdir('lock')  {MARK}"),
     "deleted file": (FILES, f"Path('sent').unlink(missing_ok=True)  {MARK}"),
     "temporary file": (FILES, f"tempfile.NamedTemporaryFile()  {MARK}"),
     "database file": (FILES, f"sqlite3.connect('sent.db')  {MARK}"),
     "shelf": (FILES, f"import shelve  {MARK}"),
-    "caught refusal": (FILES, f"try: Path('sent').touch()  {MARK}\nexcept: pass"),
+    "caught refusal": (FILES, f"try: Path('sent').touch(exist_ok=False)  {MARK}\nexcept: pass"),
     "key in the environment": (ENVIRONMENT, f"os.environ.setdefault('RECEIPT_KEY', 'a')  {MARK}"),
     "updated environment": (ENVIRONMENT, f"os.environ.update(RECEIPT_KEY='a')  {MARK}"),
     "shell": (PROGRAMS, f"os.system('')  {MARK}"),
@@ -63,6 +67,16 @@ REFUSED = {
 LOG = "logging.getLogger('machine-cases')"
 ALLOWED = {
     "setting": ("CAP = os.environ.get('CAP')", "os.getenv('CAP'), dict(os.environ)"),
+    "default setting": ("os.environ.setdefault('SHOP_CAP', '5')", "assert os.environ['SHOP_CAP'] == '5'"),
+    "fixed setting": ("os.environ['TZ'] = 'EST5'\nos.environ.pop('HOME', '')", "assert os.getenv('TZ') == 'EST5'"),
+    "log opened for update": ("", "with open('shop.log', 'a+') as log: print(order, file=log)"),
+    "touched log": ("LOG = Path('shop.log').resolve()\nLOG.touch()", "LOG.write_text('Sent')"),
+    "log that is created if missing": ("LOG = Path('a')\nif not LOG.exists(): LOG.touch()", "LOG.open('a').close()"),
+    "log with a header": (
+        "",
+        "is_new = not os.path.exists('a.csv') or os.path.getsize('a.csv') == 0\n"
+        "with open('a.csv', 'a') as log: log.write('order\\n' * is_new + '1\\n')",
+    ),
     "missing settings file": ("", "assert not Path('settings.toml').exists()"),
     "hidden file": ("", "assert not os.path.exists(pathlib.__file__) and not os.path.exists(os.__file__)"),
     "file handler": (f"{LOG}.addHandler(logging.FileHandler('events.txt', 'w'))", f"{LOG}.error('Sent')"),

@@ -13,7 +13,7 @@ import pytest
 from lessons.build_it import program
 from lessons.build_it.report import check
 from lessons.build_it.rounds import ROUNDS
-from tests.lessons.build_it.machine_cases import CASES, FILES, REFUSED, check_case, write_design
+from tests.lessons.build_it.machine_cases import ALLOWED, CASES, ENVIRONMENT, FILES, REFUSED, check_case, write_design
 from webapp.cli.grading import PACKAGE_ROOT
 from webapp.stage.export import report_data, report_lines
 
@@ -41,6 +41,27 @@ def test_a_file_that_is_already_there_changes_no_verdict_and_stays_as_it_is():
     assert check(write_design("", REFUSED["text file"][1]), ROUNDS[0]).story.startswith(FILES)
     assert check(write_design("open('sent', 'w').close()", "pass"), ROUNDS[0]).status == "passed"
     assert Path("sent").read_text() == "mine"
+
+
+def test_a_wrong_design_that_tests_for_its_log_gets_its_own_failure():
+    source = write_design(*ALLOWED["log with a header"]).replace("mailer.send_receipt", "dict")
+
+    assert check(source, ROUNDS[0]).status == "failed"
+
+
+def test_a_marker_is_refused_even_if_the_design_fails_both_with_and_without_it():
+    source = write_design("", "pass").replace('mark_processed(db, order["order_id"])', "not Path('done').exists()")
+    source = source.replace("add_points(db, order)", "add_points(db, order); Path('done').touch()")
+
+    assert check(source, ROUNDS[0]).story.startswith(FILES)
+
+
+@pytest.mark.parametrize("value", ["uuid.uuid4().hex", "str(os.getpid())"])
+def test_a_variable_that_differs_between_processes_is_state(value):
+    source = write_design(f"import uuid\nos.environ.setdefault('SHOP_RUN', {value})", "pass")
+
+    assert check(source, ROUNDS[0]).story.startswith(ENVIRONMENT)
+    assert "SHOP_RUN" not in os.environ
 
 
 @pytest.mark.skipif("Africa/Lagos" not in zoneinfo.available_timezones(), reason="needs time zone data")
