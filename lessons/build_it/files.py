@@ -15,7 +15,7 @@ import tempfile
 from collections.abc import Callable, Iterator
 from itertools import takewhile
 from os.path import abspath
-from stat import S_IFREG, S_ISREG
+from stat import S_IFDIR, S_IFREG, S_ISREG
 from traceback import walk_stack
 from types import FrameType
 from typing import Any
@@ -30,6 +30,7 @@ FILE_MODULES = {"os", "genericpath", "ntpath", "posixpath", "pathlib", "codecs",
 """These look at a file because their caller asks. Other modules, such as `linecache`, have files of their own."""
 WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT
 EMPTY_FILE = os.stat_result((S_IFREG | 0o644, 0, 0, 1, 0, 0, 0, 0, 0, 0))
+FOLDER = os.stat_result((S_IFDIR | 0o755, *EMPTY_FILE[1:]))
 
 
 class Files:
@@ -42,10 +43,9 @@ class Files:
         """In both sets, `folder/*` stands for the list of a folder's files."""
         self._tested: set[str] = set()
         """The paths whose existence or status the code has asked for."""
-        self.suspicion: CodeError | None = None
-        """Set once the code has both written and tested a path. It is the verdict if that path turns out to matter."""
+        self._suspicion: CodeError | None = None
         self.written_files_exist = False
-        """The answer to such a test."""
+        """Whether the code finds the files that it writes, and the folders that its functions create."""
         self._folders: dict[str, int | None] = {}
         """The folders that the file's functions have created, each with the line that first did."""
         if "tempfile" in program.words:
@@ -68,11 +68,12 @@ class Files:
         yield os, "scandir", self._list
         yield sqlite3, "connect", self._connect
 
-    def refuse_unused_folders(self) -> None:
-        """Raise CodeError if a function has created a folder and put no log in it. Such a folder is itself state."""
+    def find_suspicion(self) -> CodeError | None:
+        """Return the error for a path whose existence may be state: a tested file, or a new folder with no log."""
         for folder, line in self._folders.items():
             if not any(path.startswith(folder + os.sep) for path in self._written):
-                raise CodeError(NO_FILES, line)
+                return CodeError(NO_FILES, line)
+        return self._suspicion
 
     def _open(self, real: Function, file: Any, mode: str = "r", *args: Any, **kwargs: Any) -> Any:
         if not _is_path(file) or not set(mode) & set("wax+"):
@@ -94,8 +95,11 @@ class Files:
 
     def _make_folder(self, real: Function, path: Any, *args: Any, **kwargs: Any) -> None:
         """Create nothing. The top level can ask for any folder, because its log may never be needed."""
+        folder = abspath(os.fsdecode(path))
+        if self.written_files_exist and folder in self._folders:
+            raise FileExistsError(errno.EEXIST, os.strerror(errno.EEXIST), os.fspath(path))
         if not is_loading():
-            self._folders.setdefault(abspath(os.fsdecode(path)), current_line())
+            self._folders.setdefault(folder, current_line())
 
     def _inspect(self, paths: set[str], real: Function, path: Any, *args: Any, **kwargs: Any) -> Any:
         if not _is_path(path) or _is_time_zone(path):
@@ -108,6 +112,8 @@ class Files:
             self._note(paths, full_path)
             if self.written_files_exist and full_path in self._written:  # `_note` has refused a read, so it's a test.
                 return EMPTY_FILE
+            if self.written_files_exist and paths is self._tested and full_path in self._folders:
+                return FOLDER
             if _is_real_file(path):
                 raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), os.fspath(path))
         return real(path, *args, **kwargs)
@@ -140,8 +146,8 @@ class Files:
         paths.update(new_paths)
         if not self._written.isdisjoint(self._read):
             self._program.refuse(NO_FILES)
-        if not self.suspicion and not self._written.isdisjoint(self._tested):
-            self.suspicion = CodeError(NO_FILES, current_line())
+        if not self._suspicion and not self._written.isdisjoint(self._tested):
+            self._suspicion = CodeError(NO_FILES, current_line())
 
 
 def _is_path(file: object) -> bool:

@@ -50,7 +50,6 @@ def enforce_refusals(program: Program) -> Iterator[Files]:
         if program.may_have_finalizers:  # A full collection is too slow to do for every file.
             gc.collect()
     program.raise_if_refused()
-    files.refuse_unused_folders()
 
 
 @contextmanager
