@@ -16,3 +16,7 @@ MAX_ZIP_FILES = 50_000
 # A small file can have any number of pixels.
 MAX_IMAGE_PIXELS = 80_000_000
 MAX_ANIMATION_PIXELS = 2_000_000_000  # In all its frames together.
+
+# For a plan as one HTML file. `queue-lab export` has no limits.
+MAX_FILE_SCREENS = 2_000
+MAX_FILE_IMAGE_BYTES = 40 * 2**20  # After scaling.

@@ -9,7 +9,7 @@ import argparse
 import os
 import sys
 
-from webapp.cli import check, maintenance, serve, simulations
+from webapp.cli import check, export, maintenance, serve, simulations
 from webapp.cli.arguments import CommandError
 from webapp.extras import commands as extras  # extras
 
@@ -56,6 +56,7 @@ def build_parser() -> argparse.ArgumentParser:
     serve.add_serve_command(commands)
     simulations.add_list_command(commands)
     simulations.add_run_command(commands)
+    export.add_export_command(commands)
     check.add_check_command(commands)
     maintenance.add_prune_command(commands)
     maintenance.add_copy_command(commands)

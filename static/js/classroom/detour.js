@@ -17,7 +17,7 @@ let opener = null;
 let onToggle = () => {};
 let interceptShortcut = () => false;
 
-export const isOpen = () => !detour.hidden;
+export const isOpen = () => detour?.hidden === false; // A plan's exported file has no detours.
 const currentPlace = () => document.getElementById("class-screen").dataset.place;
 
 /** Return whether a shortcut is meant for the detour. On a blank projector, Next and Back only unblank it. */

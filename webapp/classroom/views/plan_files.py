@@ -1,12 +1,10 @@
 """Uploading and downloading plans and their images."""
 
 import io
-import unicodedata
 import zipfile
 from collections.abc import Iterator, Mapping
 from functools import partial
 from typing import IO, Any, NoReturn
-from urllib.parse import quote
 
 from flask import Blueprint, Response, abort, jsonify, redirect, request, stream_with_context, url_for
 from werkzeug.exceptions import RequestEntityTooLarge
@@ -19,6 +17,7 @@ from webapp.classroom.image_scaling import ImageTooLargeError, NotAnImageError
 from webapp.classroom.limits import MAX_DECK_BYTES, MAX_IMAGE_BYTES
 from webapp.classroom.views import _editor
 from webapp.classroom.views._forms import allow_plan_text, refuse_abandoned_write, respond
+from webapp.http.downloads import attach, make_file_stem
 from webapp.http.errors import error_response
 from webapp.http.limits import allow_large_body, yield_to_others
 from webapp.http.validation import validate_form
@@ -30,7 +29,6 @@ bp.after_request(identity.private)
 
 SPARE_BYTES = 4 * 2**20  # For the form's headers, a zip's own records and the plan's text.
 CHUNK_BYTES = 2**18
-MAX_NAME_LENGTH = 60
 TEMPLATE = "classroom/upload.html"
 
 
@@ -146,13 +144,13 @@ def _refuse(field: str, message: str, allowed: str, status: int = 400, **data: o
 
 
 def _send_plan(text: str, image_ids: Mapping[str, str]) -> Response:
-    stem = _make_file_stem(lesson_plans.summarize(text).title)
+    stem = make_file_stem(lesson_plans.summarize(text).title)
     if not image_ids:
-        return _attach(Response(text, mimetype="text/markdown"), stem, "md")
+        return attach(Response(text, mimetype="text/markdown"), stem, "md")
     markdown_name, image_names = deck_files.lay_out_zip(f"{stem}.md", list(image_ids))
     ids_by_name = {image_names[path]: image_ids[path] for path in sorted(image_ids)}
     chunks = stream_with_context(_generate_zip(markdown_name, text, ids_by_name))
-    return _attach(Response(chunks, mimetype="application/zip"), stem, "zip")
+    return attach(Response(chunks, mimetype="application/zip"), stem, "zip")
 
 
 def _generate_zip(markdown_name: str, text: str, ids_by_name: Mapping[str, str]) -> Iterator[bytes]:
@@ -184,17 +182,3 @@ class _Pipe(io.RawIOBase):
             yield bytes(self._pending[start : start + CHUNK_BYTES])
             yield_to_others()
         self._pending.clear()
-
-
-def _make_file_stem(title: str) -> str:
-    """Return a title's words, in any script, joined by hyphens. editor-download.js does the same."""
-    spaced = "".join(each if unicodedata.category(each)[0] in "LMN" else " " for each in title.lower())
-    return "-".join(spaced.split())[:MAX_NAME_LENGTH] or "plan"
-
-
-def _attach(response: Response, stem: str, extension: str) -> Response:
-    names = f'filename="{stem}.{extension}"'
-    if not stem.isascii():
-        names = f"filename=\"plan.{extension}\"; filename*=UTF-8''{quote(stem)}.{extension}"
-    response.headers["Content-Disposition"] = f"attachment; {names}"
-    return response
