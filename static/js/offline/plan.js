@@ -86,7 +86,8 @@ function handleShortcut(shortcut) {
     main.toggleAttribute("data-blank");
     return true;
   }
-  if (shortcut !== "next" && shortcut !== "back") return wasListOpen && (shortcut === "slides" || shortcut === "escape");
+  if (shortcut !== "next" && shortcut !== "back")
+    return wasListOpen && (shortcut === "slides" || shortcut === "escape");
   const target = number + (shortcut === "next" ? 1 : -1);
   if (frames[target - 1]) goTo(target);
   else leaveFrame(shortcut);
