@@ -24,7 +24,7 @@ from webapp.offline.serving import pause
 STYLESHEETS = ("classroom/shared", "classroom/projector", "offline/plan")
 # An image's data is in the file once, in the first tag outside the frames. static/js/offline/plan.js copies it.
 _IMAGE_REFERENCE = re.compile(r'<img class="plan-image" src="data:,(\d+)"')
-_LIVE_ATTRIBUTE = re.compile(r' data-testid="[\w-]+"')
+_TEST_ID = re.compile(r" data-testid=[^\s>]+")
 _USE_THE_COMMAND = "Split the plan, or use `queue-lab export` on your own machine."
 
 
@@ -135,7 +135,7 @@ def render_plan_file(
     pack = FramePack()
     for state in screens:
         pause()
-        variants = {}
+        variants: dict[str, tuple[str, str]] = {}
         if state.phase == "showing" and state.step and state.find_item(plan).has_code:
             for panel in flow.PANELS:
                 context = rendering.build_presentation_context(plan, state, panel)
@@ -176,4 +176,4 @@ def _draw_on_paper(plan: Plan, state: flow.State) -> Markup:
     url = state.find_item(plan).url_at(state.step)
     prefix = f"paper-{state.item}-{state.phase}-"
     stage = locations.render_stage(url, is_voting=state.phase != "showing", id_prefix=prefix)
-    return Markup(_LIVE_ATTRIBUTE.sub("", stage))
+    return Markup(_TEST_ID.sub("", stage))

@@ -10,14 +10,14 @@ import zlib
 from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager
 
-from flask import Response, g, has_request_context, request
+from flask import Response, has_request_context, request
 
 from webapp.http.connection import disconnect_when_stalled
 from webapp.http.downloads import attach, make_file_stem
 from webapp.http.limits import take_turn, yield_to_others
 from webapp.http.rate_limit import client_network
 from webapp.http.urls import root
-from webapp.runs.workers import POLL_S, check_waiting_request
+from webapp.runs.workers import CLASS_BLUEPRINTS, POLL_S, check_waiting_request
 from webapp.util.cache import KeyedLock, LRUCache
 
 CACHE_BYTES = 64 * 2**20
@@ -62,13 +62,13 @@ def pause() -> None:
 
 
 def _line() -> Hashable:
-    return (client_network(request), bool(g.get("member")), "exports")
+    return (client_network(request), request.blueprint, "exports")
 
 
 @contextmanager
 def _hold_build() -> Iterator[None]:
     """Wait until this request may build. Each client builds one file at a time, so clients take turns."""
-    builds = _class_build if g.get("member") else _shared_builds
+    builds = _class_build if request.blueprint in CLASS_BLUEPRINTS else _shared_builds
     with _client_builds.hold(_line()):
         while not builds.acquire(timeout=POLL_S):
             check_waiting_request()

@@ -3,7 +3,7 @@
 import { readShortcut } from "../lib/shortcuts.js";
 
 /** Listen on a document. `intercept` gets each shortcut first, and returns true if it has handled it. */
-export function listenForKeys(page = document, intercept = () => false) {
+export function listenForKeys(page = document, intercept = (_shortcut) => false) {
   let wasHandled = false;
   page.addEventListener("keydown", (event) => {
     const shortcut = readShortcut(event);
