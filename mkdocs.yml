@@ -17,6 +17,7 @@ theme:
 nav:
   - Home: index.md
   - Using Queue Lab:
+      - Install: install.md
       - Learner's guide: learning.md
       - Teaching a class: teaching.md
       - Build it: build-it.md

@@ -25,7 +25,7 @@ DOWNLOAD_FAILED = """Queue Lab couldn't download its JavaScript, fonts and Pytho
 
 Check your connection and install again. Behind a proxy, set HTTPS_PROXY. To use a mirror, set npm_config_registry.
 For a certificate error, set NODE_EXTRA_CA_CERTS to a PEM file that has your organization's root certificate.
-Or install the wheel from a release, which doesn't need npm, as the README describes."""
+Or build a wheel on another machine and install that, as docs/install.md describes."""
 ESBUILD = ["--bundle", "--minify", "--format=esm", "--target=es2022", "--log-level=warning"]
 
 
