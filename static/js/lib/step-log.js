@@ -48,6 +48,12 @@ export function revealNewestLogRows() {
   followLogs();
 }
 
-document.documentElement.classList.add("follows-logs");
-new MutationObserver(findLogs).observe(document.body, { childList: true, subtree: true });
-findLogs();
+function takeOver() {
+  document.documentElement.classList.add("follows-logs");
+  new MutationObserver(findLogs).observe(document.body, { childList: true, subtree: true });
+  findLogs();
+}
+
+// Chromium restores a reloaded page's position until just after `load`, and scrolling a log before then makes it miss.
+if (document.readyState === "complete") takeOver();
+else addEventListener("load", () => setTimeout(takeOver));
