@@ -172,3 +172,60 @@ def test_run_is_in_view_after_an_edit_in_the_other_views(open_page, url):
         expect(field).to_be_in_viewport(ratio=0.9)
         expect(page.get_by_role("button", name="Run", exact=True)).to_be_in_viewport(ratio=0.99)
     expect(page.get_by_text("Not run yet").last).to_be_visible()
+
+
+@pytest.mark.parametrize("tab", ["settings", "code"])
+def test_log_shows_the_log_whichever_tab_was_open(open_page, tab):
+    page = open_page(f"/retries?step=12&skip=1&tab={tab}", viewport=PHONE, has_touch=True)
+    play, log_button = page.get_by_test_id("play"), page.get_by_test_id("show-log")
+    play.tap()
+    expect(play).to_have_text("Pause")
+    wait_for_scrolling(page)
+    place = log_button.bounding_box()
+
+    log_button.tap()
+
+    expect(log_rows(page).nth(13)).to_be_in_viewport(ratio=0.9)
+    expect(play).to_have_text("Pause")
+    assert log_button.bounding_box() == pytest.approx(place, abs=1)
+
+
+def test_log_keeps_an_edit_that_has_not_run(open_page):
+    page = open_page("/retries?step=3&tab=settings", viewport=PHONE)
+    page.locator(".settings [name=outage]").fill("9s")
+
+    page.get_by_test_id("show-log").click()
+
+    wait_for_stage(page)
+    expect(page.locator(".settings [name=outage]")).to_have_value("9s")
+
+
+@pytest.mark.parametrize("outage", ["5s", "9s"], ids=["no edit", "an edit"])
+def test_play_shows_the_log_when_settings_cover_the_diagram(open_page, outage):
+    page = open_page("/retries?step=last&skip=1", viewport=PHONE)
+    page.get_by_test_id("show-log").click()
+    page.locator("#tab-settings").click()
+    page.locator(".settings [name=outage]").fill(outage)
+
+    page.get_by_test_id("play").click()
+
+    expect(log_rows(page).nth(1)).to_be_in_viewport(ratio=0.9)
+    assert ("outage=9s" in page.url) == (outage == "9s")
+
+
+@PHONES
+def test_a_time_stays_on_one_line_with_its_unit(open_page, window):
+    page = open_page("/sync-checkout?step=last&skip=1", viewport=window)
+    page.get_by_test_id("show-log").click()
+
+    time = log_rows(page).last.locator(".time")
+
+    expect(time).to_have_text("100 ms")
+    tops = time.evaluate(
+        """(time) => {
+          const range = new Range();
+          range.selectNodeContents(time);
+          return [...range.getClientRects()].map((line) => line.top);
+        }"""
+    )
+    assert len(set(tops)) == 1

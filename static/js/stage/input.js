@@ -6,7 +6,19 @@ import { leaveFrame } from "../lib/leave-frame.js";
 import { readShortcut } from "../lib/shortcuts.js";
 import { showStatus } from "../lib/status.js";
 import { go, showPressed } from "./navigation.js";
-import { find, findAll, isInView, isPlaying, listen, opensElsewhere, sideBySide, stage, topOf, urlOf } from "./page.js";
+import {
+  find,
+  findAll,
+  isInView,
+  isPlaying,
+  listen,
+  opensElsewhere,
+  sideBySide,
+  stage,
+  tabsCoverDiagram,
+  topOf,
+  urlOf,
+} from "./page.js";
 import * as rules from "./rules.js";
 import { hasEdits, settingsForm } from "./settings.js";
 import { dispatch, getState, perform } from "./state.js";
@@ -86,6 +98,14 @@ listen(window, "keydown wheel pointercancel", () => dispatch(rules.noteInput, nu
 const pageReturns = () => new Promise((resolve) => addEventListener("pageshow", resolve, { once: true }));
 
 /**
+ * Make a URL that plays a run open the log, if Settings covers the diagram. Otherwise, nothing would show the run.
+ * @param {URL} url
+ */
+function uncoverRun(url) {
+  if (url.searchParams.has("play") && settingsForm() && tabsCoverDiagram()) url.searchParams.set("tab", "log");
+}
+
+/**
  * Follow a link in place, and scroll to what it changes, which in a small window may be off the screen.
  * Apart from Play, a single run's controls and the buttons in its diagram never scroll, because the learner may be
  * about to press another.
@@ -103,7 +123,9 @@ async function followClick(link) {
     revealRun();
   }
   const opensTab = link.matches(".tabs > nav a, .pill a");
-  await go(urlOf(link), { source: link });
+  const url = urlOf(link);
+  if (!opensTab) uncoverRun(url);
+  await go(url, { source: link });
   if (opensTab && !rules.hasGoneBackToText(getState())) revealTabs();
 }
 
@@ -162,6 +184,7 @@ async function playEdits(link) {
   const url = urlOfForm(form);
   url.searchParams.set("step", "1");
   url.searchParams.set("play", "1");
+  uncoverRun(url);
   if (link.id === "skip-question") {
     url.searchParams.set("skip", "1");
     await submit(url, link); // With this link as the source, a chapter opens the explanation.

@@ -28,6 +28,7 @@ export const stage = () => document.getElementById("stage");
 export const streamElement = () => find("#stage [id^='stream-']");
 export const isPlaying = () => Boolean(streamElement());
 export const isInteractive = () => "session" in stage().dataset;
+export const tabsCoverDiagram = () => !sideBySide.matches && Boolean(find(".view-switch [value=log]:checked"));
 export const currentUrl = () => new URL(find("[data-url]", stage()).dataset.url, location.href);
 
 /**

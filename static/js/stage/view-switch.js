@@ -1,8 +1,11 @@
 // @ts-check
 // Carries the choice of Diagram or Log from scene to scene, and to the other chapters that this tab opens.
-// The switch itself needs no script: see view-switch.css.
+// On a narrow screen, it also opens the Log tab. The layouts need no script: see view-switch.css.
 
-import { find, isInteractive, listen } from "./page.js";
+import { press } from "./input.js";
+import { go } from "./navigation.js";
+import { find, isInteractive, listen, tabsCoverDiagram, urlOf } from "./page.js";
+import { hasEdits } from "./settings.js";
 
 const KEY = "queue-lab:show";
 
@@ -23,6 +26,13 @@ listen(document, "change", ({ target }) => {
   } catch {
     // Storage is blocked.
   }
+});
+
+// On a narrow screen, Log also opens its tab, unless that would lose an edit in Settings.
+listen(document, "change", ({ target }) => {
+  const tab = find("#tab-log:not([aria-current])");
+  if (!tab || !target.closest(".view-switch") || !tabsCoverDiagram() || hasEdits()) return;
+  press(tab, (link) => go(urlOf(link), { source: link }));
 });
 
 // A radio button that had the focus would take the arrow keys and Space, which control the run. Tab still reaches it.
