@@ -1,5 +1,7 @@
 """The playground: a simulation of a queue system that the reader describes, and what to say about its result.
 
+A new bug report may improve a troubleshooting cause's text or clues, but it shouldn't add a setting or a rule here.
+
 model/           the discrete-event simulation
 fields           every setting, with its label and limits (field_types has the unusual types)
 presets          the real products whose defaults a run can start from

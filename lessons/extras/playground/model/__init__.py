@@ -1,5 +1,8 @@
 """A general simulation of a job queue system, built on the hardened reference queue.
 
+It imports only that queue and the standard library. A retried job keeps its position unless it was acked early. An
+outage, a rate limit or a 409 fails a job at once, and any other error at its end. Rate limits use fixed windows.
+
 settings     the system to simulate
 simulation   `simulate(settings)`, which connects the parts below
 event_loop   timers on a manual clock

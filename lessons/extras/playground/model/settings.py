@@ -123,6 +123,9 @@ class SystemSettings:
     lease_check_ms: int = 0
     heartbeat_ms: int | None = None
     late_ack: Literal["accepted", "if-leased", "rejected"] = "accepted"
+    """What an ack does after its lease has expired. "accepted" removes the job. "if-leased" is ignored while the job is
+    back in the queue, but removes it once it has been fetched again (Celery on Redis). "rejected" fails as soon as the
+    lease ends, even before the next check (BullMQ)."""
     redeliveries: int = 10
     timeout_ms: int | None = None
     expiry_ms: int | None = None
@@ -155,6 +158,7 @@ class SystemSettings:
     # Side effects
     effect: Literal["end", "start", "detached"] = "end"
     protection: Literal["none", "check", "consumer", "key"] = "none"
+    """A "consumer" records the message ID and the side effect in one transaction. A "key" is derived from the work."""
     remember_for_ms: int | None = None
     on_conflict: Literal["retry", "dead-letter"] = "retry"
 
