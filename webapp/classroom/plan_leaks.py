@@ -19,10 +19,12 @@ MARKED_LINE = re.compile(
     rf"\s*+(?:[-*+•–—]|\d+[.)]|[A-Fa-f][.)])(?:[\s*_]*+{MARK}(?![(\[])|.*\s{MARK}\s*$)|\s*{MARK}\s"
 )
 STRAY_MARK = re.compile(rf"(?<![^\s*_]){MARK}(?![(\[])")
+QUESTION_MARK = re.compile(r"\?(?![\w-]+=)|[？؟]")  # But not the one that starts a URL's query.
 SHOWN_ANSWER = (
     'would show the answer on the screen. To ask it as a vote, put "? Your question" directly above a list of '
     'options that start with "-"'
 )
+SHOWN_LATE_NOTE = 'is shown to the class. A private "Note:" must start its line'
 SHOWN_NOTE = 'may be a note about the question, but would be shown. Start the line with "Note:", or reword it'
 
 
@@ -43,7 +45,8 @@ def check(block: Block) -> list[Omission]:
     doubts = []
     heading = Line(block.line_number, f"# {block.heading}")
     # In a deck, a slide that asks nothing can have a checklist.
-    may_ask = not block.is_in_deck or block.has_question or any(mark in block.screen_text for mark in "?？؟")
+    prose = (without_code(line.text) for line in block.screen if not line.is_code)
+    may_ask = not block.is_in_deck or block.has_question or any(map(QUESTION_MARK.search, prose))
     for line in (heading, *block.screen):
         if line.is_code:
             continue
@@ -58,8 +61,15 @@ def check(block: Block) -> list[Omission]:
             else:
                 doubts.append(Omission(line.number, 'is shown to the class. To make it private, start it with "Note:"'))
         elif LATE_NOTE.search(without_code(line.text)):
-            doubts.append(Omission(line.number, 'is shown to the class. A private "Note:" must start its line'))
+            doubts.append(Omission(line.number, SHOWN_LATE_NOTE))
     for question in block.questions:
+        texts = [without_code(text) for text in (question.prompt, *question.options)]
+        if any(map(LATE_NOTE.search, texts)):
+            doubts.append(Omission(question.line_number, SHOWN_LATE_NOTE))
+        if any("![" in text or "<img " in text for text in texts):
+            doubts.append(
+                Omission(question.line_number, "has an image in a question. Move the image above the question")
+            )
         if any(STRAY_MARK.search(without_code(option.removeprefix("[x]"))) for option in question.options):
             block.mistakes[question.line_number] = 'has an option that would show its "[x]". Write it as "- [x] Text"'
     return doubts

@@ -22,13 +22,18 @@ TOKEN = re.compile(
     r"(?P<code>\\.|``.*?``|`[^`\n]*`)|(?P<end>\n)|(?P<comment><!--)"
     rf"|(?P<math>{MATH}|\$\$)|(?P<tag>{TAG})|(?P<mistyped><![–—]|<!-[^-]|(?i:<aside\b))"
     r"|(?P<remark_class>(?<![\w.)\]])(?:\.[A-Za-z][\w-]*+){1,9}\[)|(?P<bracket>[][])"
-    r"|(?<=\])\((?P<image_path>[^()<>\n\"]{1,300}\.(?i:png|jpe?g|gif|webp|svg))\)(?:\{[^{}\n]{0,200}\})?"
+    r"|(?<=\])\((?P<image_path>(?:[^()<>\n\"]|\([^()<>\n\"]{0,30}\)){1,300}\.(?i:png|jpe?g|gif|webp|svg))"
+    r"(?: +(?:\"[^\"<\n]{0,200}\"|=[\d%]*x[\d%]*))?\)(?:\{[^{}\n]{0,200}\})?"
 )
 COMMENT_ENDS = re.compile(r"<!--|(?P<closing>-->)")
 BRACKET_ENDS = re.compile(r"\[|(?P<closing>\])")
 CODE_TAG = re.compile(r"</?(?:code|span|b|i|em|strong|mark)\b[^<>]*>")
 HIDING_STYLE = re.compile(r"display\s*:\s*none|visibility\s*:\s*hidden", re.IGNORECASE)
-STYLE_SHEET = re.compile(r"<style\b[^<>]*>([^<]*)", re.IGNORECASE)
+# Marp also has a `style:` setting, whose rules are indented below it.
+STYLE_SHEET = re.compile(r"<style\b[^<>]*>([^<]*)|^_?style: *[|>].*((?:\n++[ \t].*)*+)", re.IGNORECASE | re.MULTILINE)
+# Comments, imports, and the rules that apply only to some media.
+CSS_EXTRAS = re.compile(r"/\*.*?(?:\*/|\Z)|@import[^\n]*|@media[^{}@]*+\{(?:[^{}]*+\{[^{}]*+\})*+", re.DOTALL)
+CLASS_SELECTOR = re.compile(r"(?:(?:section|\.reveal|\.slides|\.slidev-layout)\s+)*\w*\.([\w-]+)")
 VOID_ELEMENTS = {"img", "br", "hr", "input", "source", "embed", "link", "meta"}
 # What is inside these isn't text for a slide.
 OPAQUE_ELEMENTS = {"style", "script", "svg", "iframe", "video", "audio", "object", "canvas", "button", "textarea"}
@@ -84,7 +89,7 @@ class MarkupReader:
         self._prose = "".join(f"{' ' * len(line.text) if line.is_code else line.text}\n" for line in lines)
         self._starts = [0, *accumulate(len(line.text) + 1 for line in lines)]
         self._closed_names = set(re.findall(r"</([\w.:-]+)\s*>", self._prose))
-        self._hidden_classes = frozenset({"hidden", *_list_hidden_classes(self._prose)})
+        self.hidden_classes = frozenset({"hidden", *_list_hidden_classes(self._prose)})
         self._unclosed: set[str] = set()  # Looking for each one's end again would take quadratic time.
         self._brackets: list[bool] = []  # For each open "[", whether it began a class.
 
@@ -114,7 +119,7 @@ class MarkupReader:
             return "", self._read_comment(token, number, markup)
         if token["tag"]:
             return self._read_tag(token, number, markup)
-        if token["image_path"]:  # It may have spaces, and be followed by settings such as {width=50%}.
+        if token["image_path"]:  # It may have spaces, and be followed by a title or a size such as {width=50%}.
             return f"(<{token['image_path']}>)", token.end()
         if token["remark_class"] and self._is_deck and (end := self._read_private_class(token, number, markup)):
             return "", end
@@ -145,7 +150,7 @@ class MarkupReader:
     def _read_private_class(self, token: re.Match[str], number: int, markup: Markup) -> int:
         """Return the position after `.notes[text]` or `.hidden[text]`, or 0 for any other class."""
         classes = token[0].strip(".[").split(".")
-        if "notes" not in classes and self._hidden_classes.isdisjoint(classes):
+        if "notes" not in classes and self.hidden_classes.isdisjoint(classes):
             return 0
         end = self._find_end("[", BRACKET_ENDS, token.end())
         return self._hide(token, end, "]", number, markup, is_note="notes" in classes)
@@ -155,7 +160,7 @@ class MarkupReader:
         attributes = _parse_attributes(tag["attributes"])
         classes = attributes.get("class", "").split()
         is_note = _is_note(tag)
-        if is_note or is_hidden(tag["attributes"], self._hidden_classes):
+        if is_note or is_hidden(tag["attributes"], self.hidden_classes):
             if tag["closing"]:
                 return "", tag.end()
             return "", self._hide(tag, self._find_closing_tag(tag), f"</{tag['name'][:40]}>", number, markup, is_note)
@@ -263,8 +268,9 @@ def _write_tag(name: str, attributes: dict[str, str], is_closing: bool) -> str:
 
 def _list_hidden_classes(text: str) -> list[str]:
     """Return the classes that a rule such as `.answer { display: none }` hides."""
-    rules = (rule.partition("{") for sheet in STYLE_SHEET.findall(text) for rule in sheet.split("}"))
+    sheets = (CSS_EXTRAS.sub("", element or setting) for element, setting in STYLE_SHEET.findall(text))
+    rules = (rule.partition("{") for sheet in sheets for rule in sheet.split("}"))
     selectors = (
         part.strip() for selector, _, body in rules if HIDING_STYLE.search(body) for part in selector.split(",")
     )
-    return [match[1] for selector in selectors if (match := re.fullmatch(r"\w*\.([\w-]+)", selector))]
+    return [match[1] for selector in selectors if (match := CLASS_SELECTOR.fullmatch(selector))]

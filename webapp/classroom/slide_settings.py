@@ -5,10 +5,13 @@ A plan skips them. It uses only those that hide a slide, and those that give it 
 
 import re
 from dataclasses import dataclass, field
+from itertools import takewhile
 
-from webapp.classroom.plan_lines import Line
+from webapp.classroom.plan_lines import FENCE, Line
 
-SETTING = re.compile(r"(?!(?i:notes?):)([A-Za-z_][\w-]*):(?:\s+(.*))?")
+# remark needs no space after the colon, and it's easily forgotten in the other tools.
+UNSPACED_NAME = r"_?(?:class|name|layout|template|count|exclude|hide|disabled|marp|background-\w+)"
+SETTING = re.compile(rf"(?!(?i:notes?):)(?={UNSPACED_NAME}:|[\w-]++:(?!\S))([A-Za-z_][\w-]*):\s*(.*)")
 DASHES = re.compile(r"-{3,4}\s*")
 ANY_DASHES = re.compile(r" {0,3}-{3,}\s*|--\s*")
 HIDING_NAMES = {"hide", "hidden", "disabled", "exclude"}
@@ -34,6 +37,10 @@ class Settings:
         is_template = self.values.get("layout") == "true"  # remark's frame for the slides that follow.
         return is_template or any(self.is_on(name) for name in HIDING_NAMES)
 
+    @property
+    def classes(self) -> list[str]:
+        return re.findall(r"[\w-]+", self.values.get("class", ""))
+
     def is_on(self, name: str) -> bool:
         return self.values.get(name, "").lower() in ("true", "yes", "on", "1")
 
@@ -57,6 +64,8 @@ def read_front_matter(lines: list[Line], start: int) -> Settings | None:
 
 def read_slide_settings(lines: list[Line], start: int, *, is_deck: bool, is_remark: bool) -> Settings:
     """Return the settings that start at a slide's first line. Slidev's end with dashes, and remark's don't."""
+    if is_deck and (fenced := _read_fenced_settings(lines, start)):
+        return fenced
     end = _find_dashes(lines, start)
     texts = [line.text for line in lines[start:end]]
     if not (is_deck or _starts_with_setting(texts)):
@@ -83,7 +92,18 @@ def read_comment(text: str) -> Settings | None:
         return None
     settings = Settings(0, _parse(texts))
     name = texts[0].partition(":")[0].lower()
-    return settings if name in MARP_NAMES or name.startswith(("_", "background")) or settings.hides_slide else None
+    is_marp = name in MARP_NAMES or (name.startswith(("_", "background")) and name != "background")
+    return settings if is_marp or settings.hides_slide else None
+
+
+def _read_fenced_settings(lines: list[Line], start: int) -> Settings | None:
+    """Return the settings that Slidev reads from a YAML code block at a slide's top, unless it may be an example."""
+    first = _skip_blank(lines, start)
+    if first == len(lines) or not lines[first].is_code or lines[first].text.strip() not in ("```yaml", "```yml"):
+        return None
+    texts = [line.text for line in takewhile(lambda line: not FENCE.fullmatch(line.text), lines[first + 1 :])]
+    settings = Settings(first + len(texts) + 2, _parse(texts))
+    return settings if settings.hides_slide or "layout" in settings.values else None
 
 
 def _is_known(name: str) -> bool:
@@ -114,7 +134,7 @@ def _is_yaml(texts: list[str]) -> bool:
 
 def _parse(texts: list[str]) -> dict[str, str]:
     settings = filter(None, (SETTING.fullmatch(text.rstrip()) for text in texts))
-    return {match[1].lower().lstrip("_"): (match[2] or "").split(" #")[0].strip("\"' ") for match in settings}
+    return {match[1].lower().lstrip("_"): match[2].split(" #")[0].strip("\"' ") for match in settings}
 
 
 def _skip_blank(lines: list[Line], start: int) -> int:

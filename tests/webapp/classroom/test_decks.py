@@ -128,6 +128,9 @@ def test_remarks_notes_end_at_its_pause():
         "layout: center\ndisabled: true # For now\n---\n# PRIVATE",
         "hide: true\n# Until next term\n---\n# PRIVATE\n???\nHi",
         "exclude: True\n# PRIVATE",
+        "class:center,middle\nexclude:true\n# PRIVATE",
+        '<style>/* Later */ section .answer { display: none }</style>\n<p class="answer">PRIVATE</p>',
+        "<!-- _class: lead skip -->\n# PRIVATE\n<style>section.skip { display: none }</style>",
         '<!-- .slide: data-visibility="hidden" -->\n# PRIVATE',
         '<section data-visibility="hidden">\n\n# PRIVATE\n\n</section>',
         "<div hidden><div>PRIVATE</div>\n\n## PRIVATE\n\n</div>",
@@ -146,6 +149,35 @@ def test_what_the_author_hid_stays_hidden_and_is_listed(start, hidden):
     assert "PRIVATE" not in shown(text)
     assert "Next" in shown(text)
     assert max(listed(text)) > start.count("\n") + 1
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        f"{DECK}```yaml\nlayout: quote\nhide: true\n```\n# PRIVATE",
+        "---\nstyle: |\n  .answer {\n    display: none;\n  }\n---\n# Talk\n<p class=answer>PRIVATE</p>",
+    ],
+)
+def test_a_decks_other_ways_to_hide_text_work(text):
+    assert "PRIVATE" not in shown(f"{text}\n---\n# Next")
+
+
+def test_yaml_that_is_an_example_is_shown_and_a_note_can_start_with_background():
+    item = slide("```yaml\nname: worker\n```\n<!-- background: our outage -->")
+
+    assert "name: worker" in item.html
+    assert item.notes == "background: our outage"
+
+
+def test_marps_heading_divider_is_listed():
+    review = lesson_plans.review("---\nheadingDivider: 2\n---\n# Talk\n## One")
+
+    assert any("headingDivider" in omission.message for omission in review.left_out)
+
+
+@pytest.mark.parametrize(("option", "word"), [("![A map](a.png)", "image"), ("Bola Note: right", "Note:")])
+def test_what_a_question_would_show_by_mistake_is_listed(option, word):
+    assert word in listed(f"{PLAN}{QUESTION}- {option}")[4]
 
 
 @pytest.mark.parametrize(
@@ -200,7 +232,10 @@ def test_a_run_on_the_first_slide_gets_an_opening_screen_before_it():
         ('<div class="mermaid">\nA --> B\n</div>', "<pre><code>A --&gt; B\n</code></pre>"),
         ("![A](a b.png){width=50%}", '<p><img src="a%20b.png" alt="A"></p>'),
         ("`a\nb` <!-- Hi --> `c`", "<p><code>a b</code>  <code>c</code></p>"),
+        ('![A](a (1).png "B") ![C](c.png =30x)', '<p><img src="a%20(1).png" alt="A"> <img src="c.png" alt="C"></p>'),
+        ("<style>@media print { .a {} .b { display: none } }</style><b class=b>A</b>", "<p><b>A</b></p>"),
         ("- [x] Done", "<ul>\n<li>[x] Done</li>\n</ul>"),
+        ("- [x] `a ? b` and /?c=d", "<ul>\n<li>[x] <code>a ? b</code> and /?c=d</li>\n</ul>"),
     ],
 )
 def test_a_slide_keeps_its_text_images_and_simple_structure(text, html):

@@ -160,6 +160,13 @@ def test_a_missing_or_damaged_image_is_listed_and_shows_its_alt_text(author):
     assert [element.text for element in missing] == ["A picture", "A picture"]
 
 
+def test_the_preview_says_why_a_zip_from_windows_may_have_lost_an_image(author):
+    archive = make_zip({"a.md": slide_with("схема.png"), "?????.png": RED}).replace(b"?????", "схема".encode("cp866"))
+    url = post_file(author, archive).json["location"]
+
+    assert "Windows" in select(author.get(url), "#preview")[0].text
+
+
 @pytest.mark.parametrize(
     ("source", "name"),
     [
