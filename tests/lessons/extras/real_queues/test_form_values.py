@@ -27,7 +27,7 @@ def recommend(slug, **numbers):
 
 @contextmanager
 def worker(acks_late, visibility_timeout=3600, concurrency=1, settings=None, **task_options):
-    """Start Redis and a worker. Yield a function that enqueues a job, and one that counts starts once all have ended."""
+    """Start Redis and a worker. Yield a function that enqueues a job, and one that counts starts at the end."""
     from celery import Celery
 
     from lessons.extras.real_queues.harness.processes import Sandbox, wait_until
