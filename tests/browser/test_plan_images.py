@@ -104,6 +104,25 @@ def test_images_are_pasted_dropped_and_chosen_and_then_downloaded(page):
     expect(page.locator("#save-state")).to_have_text("Saved")
 
 
+@pytest.mark.parametrize("height", [720, 1_080])
+def test_a_figure_uses_the_room_that_its_slide_leaves(page, height):
+    text = "# Talk\n## Alone\n![Small](a.png)\n## Crowded\n![Tall](b.png)\n\n" + "- A point\n" * 7
+    files = {"a.md": text, "a.png": picture(size=(300, 300)), "b.png": picture(size=(600, 900))}
+    page.set_viewport_size({"width": height * 16 // 9, "height": height})
+    upload(page, "deck.zip", make_zip(files))
+    page.get_by_role("button", name="Present").click()
+    page.wait_for_url("**/present")
+
+    for alt in ("Small", "Tall"):
+        page.keyboard.press("PageDown")
+        expect_loaded(page, alt)
+        image = page.get_by_alt_text(alt)
+        expect(image).to_be_in_viewport(ratio=0.99)
+        assert image.bounding_box()["height"] > 0.65 * height
+    point = page.locator(".slide-text li").last.bounding_box()
+    assert point["x"] + point["width"] < image.bounding_box()["x"]
+
+
 def test_an_svg_runs_no_script_when_it_is_opened_directly(page):
     svg = SVG.replace(b"<rect", b"<script>document.documentElement.id = 'ran'</script><rect")
     upload(page, "deck.zip", make_zip({"a.md": "# A\n\n## B\n![Shape](a.svg)", "a.svg": svg}))

@@ -8,6 +8,9 @@ const LAYOUTS = [
   ["three-columns", 40],
 ];
 const SCROLLING_PERCENT = 52; // A slide that has to scroll anyway may as well be readable.
+const LARGEST_IMAGE_PERCENT = 200;
+const SLIDE_HEIGHT_PX = 720; // An image takes the share of any projector that it would take of one this high.
+const FIGURE_SHARE = 0.15; // An image that takes less of the screen's height may be part of a sentence.
 
 /**
  * Keep an element's content from overflowing, by scaling the element's font size down as far as `smallestPercent`.
@@ -23,20 +26,37 @@ export function keepFitted(element, smallestPercent = 40) {
     element.toggleAttribute("data-more", element.scrollHeight - element.scrollTop > element.clientHeight + 1);
   let place;
 
-  function shrink(layout, lastPercent) {
+  /** Return the largest size in percent at which a layout fits, or 0. Above 100, only images grow. */
+  function shrink(layout, lastPercent, firstPercent = 100) {
     element.dataset.fit = layout;
-    for (let percent = 100; percent >= lastPercent; percent -= 4) {
-      element.style.fontSize = `${percent}%`;
+    for (let percent = firstPercent; percent >= lastPercent; percent -= percent > 100 ? 10 : 4) {
+      element.style.fontSize = `${Math.min(percent, 100)}%`;
       element.style.setProperty("--image-scale", percent / 100); // Images shrink faster than text.
-      if (isExpanded() || !overflows()) return true;
+      if (isExpanded() || !overflows()) return percent;
     }
-    return false;
+    return 0;
+  }
+
+  function fitSlide() {
+    const images = element.querySelectorAll("#class-screen > .slide-text img");
+    const firstPercent = images.length ? LARGEST_IMAGE_PERCENT : 100;
+    const tryLayout = ([layout, lastPercent]) => shrink(layout, lastPercent, layout ? 100 : firstPercent);
+    const fitInOrder = () => LAYOUTS.some(tryLayout) || shrink("wrapped", SCROLLING_PERCENT);
+    element.style.setProperty("--screen-scale", innerHeight / SLIDE_HEIGHT_PX);
+    fitInOrder();
+    if (images.length !== 1 || element.style.fontSize === "100%") return;
+
+    // A figure that crowds its slide goes beside the text, if that makes it larger and the text no smaller.
+    const { width, height } = images[0].getBoundingClientRect();
+    if (height < innerHeight * FIGURE_SHARE || images[0].closest("table")) return;
+    const fitsBeside = shrink("beside", parseFloat(element.style.fontSize), firstPercent);
+    if (!fitsBeside || images[0].getBoundingClientRect().width <= width) fitInOrder();
   }
 
   function fit() {
     const isProjectedSlide = element === main && element.querySelector(".slide-text:not(.run-text)");
-    if (!isProjectedSlide) shrink("", smallestPercent);
-    else if (!LAYOUTS.some(([layout, percent]) => shrink(layout, percent))) shrink("wrapped", SCROLLING_PERCENT);
+    if (isProjectedSlide) fitSlide();
+    else shrink("", smallestPercent);
     const shown = element.querySelector("#class-screen")?.dataset.place;
     if (shown !== place) element.scrollTop = 0;
     place = shown;
