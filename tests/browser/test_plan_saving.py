@@ -552,6 +552,15 @@ def test_a_save_that_lost_its_response_is_not_taken_for_another_windows(page):
     assert read_stored_text(page) == latest
 
 
+def test_a_plan_can_be_deleted_after_a_save_lost_its_response(page):
+    type_at_the_end(page, "A")
+    save_and_lose_the_response(page)
+
+    delete(page)
+
+    expect(page).to_have_url(re.compile("/teach$"))
+
+
 def test_a_save_that_lost_its_response_hides_no_later_change(page):
     type_at_the_end(page, "A")
     save_and_lose_the_response(page)

@@ -94,7 +94,7 @@ async function adoptOwnVersion() {
 async function send(url, fields) {
   try {
     let response = await request(url, fields);
-    if (response.data.saved_version && (await adoptOwnVersion())) response = await request(url, fields);
+    if (response.status === 409 && (await adoptOwnVersion())) response = await request(url, fields);
     const { ok, status, data } = response;
     if (ok) return data;
     if (status === 409) cleanText = null; // The server no longer has the text that this page started with.
