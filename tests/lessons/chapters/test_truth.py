@@ -27,7 +27,7 @@ EXAMPLES = {
     f"{BY_HAND}?max_attempts=1&ops=enqueue+claim.A+wait.30s+claim.B+fail.B+replay+claim.B+ack.A": "haven't finished",
     f"{BY_HAND}?max_attempts=1&queue=hardened&ops=enqueue+claim.A+fail.A+discard": "and then discarded",
     f"{BY_HAND}?ops=enqueue+claim.A+ack.A+enqueue+claim.A+ack.A": "deleted job-1 and job-2",
-    "retries/tune?max_attempts=4&base=1s&jitter=full": "first retries were all due by the same poll",
+    "retries/tune?max_attempts=4&base=1s&jitter=full": "first retries still came together",
     "retries/long-outage?outage=5s": "the outage lasts 5 s",
     "retries/long-outage?cap=10m": "A higher cap can't help",
     "retries/long-outage?base=2m&cap=2m&max_attempts=3&jitter=full&seed=4": "The queue gave up",
