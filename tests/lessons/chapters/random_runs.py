@@ -27,8 +27,8 @@ ROUND_DURATIONS_MS = (
 )
 """Events coincide at round times, and that is where a sentence tends to go wrong."""
 MAX_PRESSES = 25
-BUTTON_WEIGHTS = {"Enqueue": 0.2, "Ack": 0.5, "Crash": 0.4, "Fail": 2, "Replay": 4, "+10 s": 0.2, "+30 s": 3}
-"""These keep a few jobs alive through many setbacks. Any other button has a weight of 1."""
+BUTTON_WEIGHTS = {"Enqueue": 0.1, "Send email": 0.4, "Ack": 0.5, "Crash": 0.2, "Fail": 1, "Renew": 0.3, "+10 s": 0.2}
+"""These keep a few jobs alive through many setbacks. Any other button has a weight of 2."""
 BACKWARD_BUTTONS = ("Undo", "Reset", "Start over")
 
 
@@ -44,9 +44,15 @@ def random_run(scenario: Scenario, seed: int, largest: int) -> Run:
         buttons = _buttons(run)
         if not buttons:
             break
-        [button] = random.choices(buttons, [BUTTON_WEIGHTS.get(button.label, 1) for button in buttons])
+        [button] = random.choices(buttons, [_weight(button) for button in buttons])
         run = scenario.play(**vars(run.params) | dict(button.changes))
     return run
+
+
+def _weight(button: Action) -> float:
+    if button.label == "Claim":
+        return 6 if button.primary else 0.1  # It's primary while there is a job to claim.
+    return BUTTON_WEIGHTS.get(button.label, 2)
 
 
 def _buttons(run: Run) -> list[Action]:

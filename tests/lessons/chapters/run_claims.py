@@ -207,9 +207,7 @@ TIMES_AND_CAUSES = {
     r"takes TIME to prepare": lambda m, length: length == written(m.params.work_ms),
     r"fetches COUNT jobs?": lambda m, n: n == m.params.prefetch,
     r"A higher cap can't help": is_cap_unused,
-    r"first retries still came together": lambda m: (
-        len({step.at_ms for step in m.steps(Claimed, attempt=2)}) == 1
-    ),
+    r"first retries still came together": lambda m: len({step.at_ms for step in m.steps(Claimed, attempt=2)}) == 1,
 }
 
 

@@ -16,6 +16,7 @@ from tests.lessons.chapters.run_claims import CLAIMS, judge
 from webapp.stage.svg import LAYOUTS, render_picture
 
 BY_HAND = "job-queue/by-hand"
+TRUNCATED_STORM = "retries/crowd?jobs=3000&queue=hardened&limit=1&max_attempts=10"
 CHARACTER_WIDTH = 6.5
 TEXT_HEIGHT = 10
 """Low estimates of a label's size, in a diagram's units."""
@@ -34,6 +35,7 @@ EXAMPLES = {
     "retries/jitter?jobs=2&base=1s": "6 jobs are ready to run",
     "redelivery/short-lease?work=1s": "takes 1 s to prepare",
     "redelivery/short-lease?lease=1s&work=1h&heartbeat=1s": "hasn't been sent",
+    "outbox/fix-it?code=enqueue.outbox&crash=none": "got 2 receipts for order 1001",
     "recap/any-process?outage=card&crash=before-begin": "clicked Pay 4 times",
 }
 """Runs that random settings seldom reach, and something that each must say."""
@@ -123,7 +125,7 @@ def test_random_runs_tell_the_truth(scenario):
 
 @pytest.mark.slow
 def test_many_random_runs_tell_the_truth_and_make_every_claim():
-    seen = sum((check_sentences(play(address)) for address in EXAMPLES), Counter())
+    seen = sum((check_sentences(play(address)) for address in [*EXAMPLES, TRUNCATED_STORM]), Counter())
     for scenario in contents.scenarios():
         checked = set()
         for seed in range(1_000 if scenario.slug == BY_HAND else 60):
