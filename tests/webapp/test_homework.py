@@ -12,6 +12,7 @@ import time
 
 import pytest
 
+from lessons.build_it import program
 from lessons.build_it.published import describe_published
 from lessons.catalog import excerpts
 from webapp import cli
@@ -92,6 +93,18 @@ def test_a_file_that_misbehaves_gets_its_row_and_harms_no_other(tmp_path, capsys
     assert {name for name, row in rows.items() if row["status"] == "error" and row["headline"]} == set(accidents)
     assert "isn't UTF-8 text" in rows["utf16.py"]["headline"]
     assert {file.name for file in tmp_path.iterdir()} == set(rows)
+
+
+@pytest.mark.integration
+def test_an_errors_row_names_its_cause_and_a_refusal_is_not_blamed_on_python(tmp_path, capsys, monkeypatch):
+    monkeypatch.setattr(program, "BROWSER_PYTHON", (3, sys.version_info.minor + 1))
+    write(tmp_path, {"thread.py": "import threading\nthreading.Thread(target=print).start()\n"})
+
+    cli.main(["check", str(tmp_path)])
+
+    output = capsys.readouterr()
+    assert "There's an error on line 2. Build it can't check" in output.out
+    assert output.err == ""
 
 
 @pytest.mark.integration

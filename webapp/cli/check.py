@@ -85,15 +85,13 @@ def _check_many(args: argparse.Namespace, rounds: list["Round"]) -> int:
     else:
         homework.print_table(grades)
     sys.stdout.flush()
-    if any(grade.status == "error" for grade in grades):
-        _warn_if_python_is_older()
+    _warn_if_python_is_older([grade.headline for grade in grades if grade.status == "error"])
     return max(CHECK_EXIT_STATUS[grade.status] for grade in grades)
 
 
 def _check_one(args: argparse.Namespace, rounds: list["Round"]) -> int:
     import json
 
-    from lessons.build_it.program import REFUSAL
     from lessons.build_it.report import check
     from webapp.stage.export import report_data, report_lines
 
@@ -119,8 +117,8 @@ def _check_one(args: argparse.Namespace, rounds: list["Round"]) -> int:
         passed = [report.round for report in reports if report.status == "passed"]
         result = {"status": report.status, "passed_rounds": passed, "rounds": list(map(report_data, reports))}
         print(json.dumps(result, indent=2), flush=True)
-    if report.status == "error" and not report.story.startswith(REFUSAL):  # Every Python refuses the same things.
-        _warn_if_python_is_older()
+    if report.status == "error":
+        _warn_if_python_is_older([report.story])
     return CHECK_EXIT_STATUS[report.status]
 
 
@@ -138,11 +136,12 @@ def _hide_stopped_finalizers() -> None:
     sys.unraisablehook = report
 
 
-def _warn_if_python_is_older() -> None:
-    """Print a warning on standard error if this Python is older than the one that runs Build it in the browser."""
-    from lessons.build_it.program import BROWSER_PYTHON
+def _warn_if_python_is_older(errors: list[str]) -> None:
+    """Print a warning on standard error if an error may come from a Python that is older than the browser's."""
+    from lessons.build_it.program import BROWSER_PYTHON, REFUSAL
 
-    if sys.version_info >= BROWSER_PYTHON:
+    # Every Python refuses the same things.
+    if sys.version_info >= BROWSER_PYTHON or all(REFUSAL in error for error in errors):
         return
     local = "{}.{}".format(*sys.version_info)
     browser = "{}.{}".format(*BROWSER_PYTHON)

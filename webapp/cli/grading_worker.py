@@ -6,6 +6,7 @@ own whenever it learns more fields of the grade, so the rounds that a file has p
 
 import json
 import os
+import re
 import signal
 import sys
 from collections.abc import Iterator
@@ -45,7 +46,9 @@ def _grade(path: str, round_numbers: list[int]) -> Iterator[dict[str, object]]:
     for count, number in enumerate(round_numbers, start=1):
         report = check(source, ROUNDS[number - 1])
         if report.status != "passed":
-            yield {"status": report.status, "headline": report.headline}
+            # An error's headline gives only its line, and the first sentence of its story gives the cause.
+            cause = re.split(r"(?<=\.) |\n", report.story)[0] if report.status == "error" else ""
+            yield {"status": report.status, "headline": f"{report.headline} {cause}".rstrip()}
             return
         yield {"rounds_passed": count}
     yield {"status": "passed"}
