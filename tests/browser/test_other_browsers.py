@@ -604,3 +604,18 @@ def test_the_plan_editor_keeps_its_draft_if_the_author_left_during_a_save(driver
 
         find(driver, "#restored-draft:not([hidden])")
         assert find(driver, "#save-state").text == "Unsaved changes"
+
+
+def test_log_is_still_chosen_after_back(driver, server):
+    driver.get(f"{server.url}/retries?step=3")
+    find(driver, "[data-testid=show-log]").click()
+    try:
+        driver.get(f"{server.url}/healthz")
+
+        driver.back()
+
+        find(driver, Stage.at_step(3))
+        driver.execute_async_script("setTimeout(arguments[0], 300)")  # WebKit resets fields after it shows the page.
+        assert find(driver, "[data-testid=show-log]").is_selected()
+    finally:
+        driver.execute_script("sessionStorage.clear()")

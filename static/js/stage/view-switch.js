@@ -41,5 +41,6 @@ listen(document, "mousedown", (event) => {
 });
 
 listen(document, "stage:change", showSavedChoice);
-listen(window, "pageshow", showSavedChoice); // The choice may have changed while this page was in the browser's cache.
+// The choice may have changed while this page was in the browser's cache. Safari also resets the switch after pageshow.
+listen(window, "pageshow", () => setTimeout(showSavedChoice));
 showSavedChoice();
