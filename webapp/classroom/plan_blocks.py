@@ -40,6 +40,7 @@ class Block:
     heading: str = ""
     is_in_deck: bool = False
     is_hidden: bool = False
+    keeps_line_breaks: bool = False
     default_title: str = ""
     directive: Directive = field(default_factory=Directive)
     directive_line_number: int = 0
@@ -100,7 +101,7 @@ class Block:
 
     @cached_property
     def _rendered(self) -> tuple[str, str, bool]:
-        html = slide_html.render(self.screen_text)
+        html = slide_html.render(self.screen_text, self.keeps_line_breaks)
         if self.is_in_deck:
             return slide_html.split_title(html)
         heading = slide_html.render(self.heading and f"# {self.heading}")

@@ -18,9 +18,11 @@ TAG = (
     r"<(?P<closing>/)?(?P<name>[A-Za-z][\w.:-]*+)(?=\s|/?>)"
     rf"(?P<attributes>(?:\s*+{ATTRIBUTE.pattern}){{0,50}}+)\s*+(?P<empty>/)?>"
 )
+CLASS_LIST = r"\{\.[A-Za-z][^{}<\n]{0,200}+\}"  # As in Slidev and Pandoc: [text]{.red} or # Title {.small}
 TOKEN = re.compile(
     r"(?P<code>\\.|``.*?``|`[^`\n]*`)|(?P<end>\n)|(?P<comment><!--)"
     rf"|(?P<math>{MATH}|\$\$)|(?P<tag>{TAG})|(?P<mistyped><![–—]|<!-[^-]|(?i:<aside\b))"
+    rf"|(?P<span>(?<!!)\[(?=[^][\n]{{0,500}}+\](?P<span_classes>{CLASS_LIST})))|(?P<classes>(?<!\{{){CLASS_LIST})"
     r"|(?P<remark_class>(?<![\w.)\]])(?:\.[A-Za-z][\w-]*+){1,9}\[)|(?P<bracket>[][])"
     r"|(?<=\])\((?P<image_path>(?:[^()<>\n\"]|\([^()<>\n\"]{0,30}\)){1,300}\.(?i:png|jpe?g|gif|webp|svg))"
     r"(?: +(?:\"[^\"<\n]{0,200}\"|=[\d%]*x[\d%]*))?\)(?:\{[^{}\n]{0,200}\})?"
@@ -73,6 +75,13 @@ def is_hidden(attributes: str, hidden_classes: frozenset[str] = frozenset({"hidd
     )
 
 
+def find_background_image(attributes: str) -> str:
+    """Return the image that reveal.js would put behind a slide with these attributes, or an empty string."""
+    values = _parse_attributes(attributes)
+    background = values.get("data-background", "")  # This can also be a color.
+    return values.get("data-background-image") or (background if re.search(r"\.[A-Za-z]{3,4}$", background) else "")
+
+
 def has_private_element(text: str) -> bool:
     """Return whether a line starts and ends an element that is a note or is hidden."""
     tags = (tag for tag in re.finditer(TAG, text) if not tag["closing"])
@@ -80,7 +89,7 @@ def has_private_element(text: str) -> bool:
 
 
 class MarkupReader:
-    """Reads the lines of one plan. Only a deck has components and remark's `.class[text]`."""
+    """Reads the lines of one plan. Only a deck has components, `.class[text]` and `[text]{.class}`."""
 
     def __init__(self, lines: list[Line], is_deck: bool) -> None:
         self._lines = lines
@@ -123,6 +132,11 @@ class MarkupReader:
             return f"(<{token['image_path']}>)", token.end()
         if token["remark_class"] and self._is_deck and (end := self._read_private_class(token, number, markup)):
             return "", end
+        if token["span"] and self._is_deck and (end := self._read_private_span(token, number, markup)):
+            return "", end
+        if token["classes"] and self._is_deck:
+            markup.left_out.append((number, "has a style, which has no effect"))
+            return "", token.end()
         if token["math"]:
             markup.left_out.append((number, "has math, which is shown as code"))
         elif token["mistyped"]:
@@ -130,7 +144,7 @@ class MarkupReader:
                 (number, 'may be a note, but has a mistyped "<!--" or "<aside>". Put it below a "Note:" line')
             )
         elif token[0].endswith("[") and not token["code"]:
-            self._brackets.append(self._is_deck and bool(token["remark_class"]))
+            self._brackets.append(self._is_deck and bool(token["remark_class"] or token["span"]))
             if self._brackets[-1]:
                 return "", token.end()
         elif token[0] == "]" and self._brackets and self._brackets.pop():
@@ -154,6 +168,15 @@ class MarkupReader:
             return 0
         end = self._find_end("[", BRACKET_ENDS, token.end())
         return self._hide(token, end, "]", number, markup, is_note="notes" in classes)
+
+    def _read_private_span(self, token: re.Match[str], number: int, markup: Markup) -> int:
+        """Return the position after `[text]{.notes}` or `[text]{.hidden}`, or 0 for any other class."""
+        classes = re.findall(r"\.([\w-]+)", token["span_classes"])
+        if "notes" not in classes and self.hidden_classes.isdisjoint(classes):
+            return 0
+        end = BRACKET_ENDS.search(self._prose, token.end())
+        self._hide(token, end, "]", number, markup, is_note="notes" in classes)
+        return token.end("span_classes")
 
     def _read_tag(self, tag: re.Match[str], number: int, markup: Markup) -> tuple[str, int]:
         name = tag["name"].lower()
