@@ -29,6 +29,7 @@ async function upload() {
   if (!data.markdown_names) return showProblem(`${data.message.replace(/\.$/, "")}.`);
   offerChoice(data.markdown_names);
   select.focus();
+  form.scrollIntoView({ block: "nearest" }); // The choice has pushed the button down.
 }
 
 input.addEventListener("change", () => {

@@ -397,3 +397,10 @@ def test_a_plan_downloads_under_its_name_in_any_script(author, title, name):
     url = post_file(author, f"# {title}\n\n## One\n".encode()).json["location"]
 
     assert author.get(f"{url}/download").headers["Content-Disposition"].endswith(f"filename*=UTF-8''{name}.md")
+
+
+def test_teach_tells_apart_uploaded_lectures_with_one_title(author):
+    for name in ("Acks", "Retries"):
+        upload(author, {"slides.md": f"# Systems\n{name}\n\n## One"})
+
+    assert {label.text for label in select(author.get("/teach"), ".rooms bdi")} == {"Acks", "Retries"}
