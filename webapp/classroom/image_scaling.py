@@ -120,12 +120,19 @@ def _scale_still(image: Image.Image) -> ScaledImage:
     image = image.convert("RGBA" if image.has_transparency_data else "RGB")
     side = SCREEN_PIXELS
     while True:
-        image.thumbnail((side, side), Image.Resampling.LANCZOS)
+        image = _shrink(image, side)
         file = io.BytesIO()
         image.save(file, "WEBP", quality=85, method=2, icc_profile=profile)
         if file.tell() <= TARGET_BYTES or side < SCREEN_PIXELS / 2:
             return ScaledImage("image/webp", file.getvalue())
         side = side * 3 // 4
+
+
+def _shrink(image: Image.Image, side: int) -> Image.Image:
+    """Return an image that fits a square. Pillow's `thumbnail` can round a thin line's height down to nothing."""
+    ratio = min(side / max(image.size), 1)
+    size = (max(round(image.width * ratio), 1), max(round(image.height * ratio), 1))
+    return image.resize(size, Image.Resampling.LANCZOS, reducing_gap=2)
 
 
 def _scale_animation(image: Image.Image) -> ScaledImage:
@@ -139,8 +146,7 @@ def _scale_animation(image: Image.Image) -> ScaledImage:
     for index, frame in enumerate(ImageSequence.Iterator(image)):
         frame.load()  # A WebP frame has no duration until it's loaded.
         if index % stride == 0:
-            frames.append(frame.convert("RGBA"))
-            frames[-1].thumbnail((ANIMATION_PIXELS, ANIMATION_PIXELS))
+            frames.append(_shrink(frame.convert("RGBA"), ANIMATION_PIXELS))
             durations_ms.append(0)
         durations_ms[-1] += int(frame.info.get("duration") or 100)  # Browsers show a frame without one for 100 ms.
     file = io.BytesIO()

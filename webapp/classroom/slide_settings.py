@@ -93,7 +93,8 @@ def read_comment(text: str) -> Settings | None:
     settings = Settings(0, _parse(texts))
     name = texts[0].partition(":")[0].lower()
     is_marp = name in MARP_NAMES or (name.startswith(("_", "background")) and name != "background")
-    return settings if is_marp or settings.hides_slide else None
+    has_prose = not _is_yaml(text.strip().splitlines())  # Marp then reads all of the comment as a note.
+    return settings if (is_marp and not has_prose) or settings.hides_slide else None
 
 
 def _read_fenced_settings(lines: list[Line], start: int) -> Settings | None:

@@ -169,6 +169,10 @@ def test_yaml_that_is_an_example_is_shown_and_a_note_can_start_with_background()
     assert item.notes == "background: our outage"
 
 
+def test_a_note_below_a_setting_in_one_comment_is_kept():
+    assert "Ask why." in slide("# Acks\n<!--\n_class: lead\n\nAsk why.\n-->").notes
+
+
 def test_marps_heading_divider_is_listed():
     review = lesson_plans.review("---\nheadingDivider: 2\n---\n# Talk\n## One")
 

@@ -79,3 +79,7 @@ def test_an_image_whose_end_is_missing_shows_as_it_does_in_a_browser():
 def test_a_small_file_with_too_many_pixels_is_refused():
     with pytest.raises(ImageTooLargeError, match="80 megapixels"):
         scale(encode(Image.new("1", (10_000, 9_000))))
+
+
+def test_a_thin_line_keeps_a_row_of_pixels():
+    assert open_scaled(picture(size=(4_000, 2))).size == (1_920, 1)
