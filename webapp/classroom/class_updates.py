@@ -9,7 +9,7 @@ from werkzeug.exceptions import Conflict, Forbidden
 from webapp.classroom import auth, plan_changes, plan_images, service
 from webapp.classroom.item_matching import match_items
 from webapp.classroom.models import Plan
-from webapp.classroom.repository import images, item_results, rooms, saved_plans
+from webapp.classroom.repository import images, item_results, rooms, saved_plans, shown_screens
 from webapp.classroom.repository.rooms import Room
 from webapp.classroom.repository.saved_plans import SavedPlan
 from webapp.db.extension import get_database
@@ -82,6 +82,7 @@ def update_class(room_id: str, saved: SavedPlan, plan: Plan, accepted_losses: Co
         item_results.keep_statuses(connection, room.id, {key: change.new_keys[key] for key in change.same_work})
         item_results.keep_times(connection, room.id, change.new_keys)
         rooms.save_plan(connection, room.id, change.plan, change.state, saved.id)
+        shown_screens.record(connection, room.id, change.plan, change.state)
         images.set_for_room(connection, room.id, image_ids)
     service.get_broadcaster().publish(room.id, room.version + 1)
     images.delete_unused(get_database(), service.now())

@@ -5,7 +5,6 @@ The file has only what its screens show, so leaving a screen out keeps its conte
 
 import re
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass
 from functools import partial
 
 from flask import has_request_context, render_template
@@ -14,7 +13,8 @@ from werkzeug.exceptions import BadRequest
 
 from webapp.classroom import deck_files, flow, image_tags, locations, plan_images, rendering
 from webapp.classroom.limits import MAX_FILE_IMAGE_BYTES, MAX_FILE_SCREENS
-from webapp.classroom.models import Plan, PlanItem
+from webapp.classroom.models import Plan
+from webapp.classroom.shown_items import list_shown_items
 from webapp.offline import links
 from webapp.offline.document import render_document
 from webapp.offline.frames import FramePack
@@ -26,53 +26,6 @@ STYLESHEETS = ("classroom/shared", "classroom/projector", "offline/plan")
 _IMAGE_REFERENCE = re.compile(r'<img class="plan-image" src="data:,(\d+)"')
 _TEST_ID = re.compile(r" data-testid=[^\s>]+")
 _USE_THE_COMMAND = "Split the plan, or use `queue-lab export` on your own machine."
-
-
-@dataclass(frozen=True)
-class ShownItem:
-    """An item, and those of its screens that are in the file. `number` is the first one's, counting from 1."""
-
-    plan: Plan
-    number: int
-    states: list[flow.State]
-
-    @property
-    def item(self) -> PlanItem:
-        return self.states[-1].find_item(self.plan)
-
-    @property
-    def title(self) -> str:
-        """The item's title, unless no screen shows it. It may be the answer to its question."""
-        is_shown = any(state.poll.settled or (state.phase == "showing" and not state.step) for state in self.states)
-        return self.item.title if is_shown or not self.item.question else "A question"
-
-    @property
-    def shows_text(self) -> bool:
-        """Whether the item's text is shown before any answer."""
-        if self.item.question:
-            return not self.item.url and self.item.html != self.item.question.html
-        return not self.item.is_activity or any(state.phase == "working" or not state.step for state in self.states)
-
-    @property
-    def shows_explanation(self) -> bool:
-        """Whether the text that explains a run's question is shown."""
-        question = self.item.question
-        has_text = bool(question and self.item.url and self.item.html != question.html)
-        return has_text and any(flow.shows_answer(self.plan, state) for state in self.states)
-
-    @property
-    def vote(self) -> flow.State | None:
-        """The screen that asks the item's question."""
-        return next((state for state in self.states if state.phase in ("voting", "closed", "results")), None)
-
-    @property
-    def is_revealed(self) -> bool:
-        return any(state.phase == "results" for state in self.states)
-
-    @property
-    def last_step(self) -> flow.State | None:
-        """The last screen that shows the item's run."""
-        return next((state for state in reversed(self.states) if state.step and state.phase == "showing"), None)
 
 
 class _Images:
@@ -142,7 +95,7 @@ def render_plan_file(
                 variants[panel] = ("#class-stage", render("classroom/_stage.html", **context))
         pack.add(render("offline/_screen.html", **rendering.build_presentation_context(plan, state, None)), variants)
 
-    items = _list_shown_items(plan, screens)
+    items = list_shown_items(plan, screens)
     has_opening = any(state.phase == "lobby" for state in screens)
     draw = partial(_draw_on_paper, plan)
     paper = render("offline/_paper.html", plan=plan, items=items, has_opening=has_opening, draw=draw, pause=pause)
@@ -161,14 +114,6 @@ def render_plan_file(
     )
     pause()
     return images.embed(html)
-
-
-def _list_shown_items(plan: Plan, screens: Sequence[flow.State]) -> list[ShownItem]:
-    items: dict[int, ShownItem] = {}
-    for number, state in enumerate(screens, start=1):
-        if state.is_in_item:
-            items.setdefault(state.item, ShownItem(plan, number, [])).states.append(state)
-    return list(items.values())
 
 
 def _draw_on_paper(plan: Plan, state: flow.State) -> Markup:

@@ -17,7 +17,7 @@ def list_screens(plan: Plan, crash: str | None = None) -> list[flow.State]:
         votes = flow.RoundSummary(turnout=1, correct_share=None, leaders=leaders)
         state = flow.available_moves(plan, state, votes, now=0)["next"].state
         states.append(state)
-    return [state for state in states if _needs_screen(plan, state)]
+    return [state for state in states if needs_screen(plan, state)]
 
 
 def find_first_screens(screens: list[flow.State]) -> dict[int, int]:
@@ -50,7 +50,7 @@ def _crash_key(index: int, letter: str) -> str:
     return f"{index + 1}{letter}"
 
 
-def _needs_screen(plan: Plan, state: flow.State) -> bool:
+def needs_screen(plan: Plan, state: flow.State) -> bool:
     """Return whether a state is worth a screen. Some exist only to run a vote or a timer."""
     item = plan.items[state.item]
     if item.question and state.phase == "results":

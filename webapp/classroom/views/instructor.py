@@ -23,10 +23,12 @@ from webapp.classroom import (
     rendering,
     report,
     service,
+    take_away,
 )
 from webapp.classroom.poll_results import View
 from webapp.classroom.repository import retention
 from webapp.classroom.repository.rooms import DAY_S, Room
+from webapp.classroom.shown_items import list_shown_items
 from webapp.classroom.views._editor import parse_or_show_editor
 from webapp.classroom.views._forms import (
     VIEWS,
@@ -289,16 +291,26 @@ def download_report(room_id: str) -> Response:
     return Response(data, mimetype="text/csv", headers=headers)
 
 
+@bp.get("/teach/<room_id>/class.html")
+def download_class(room_id: str) -> Response:
+    """Send the file that students get."""
+    return take_away.send(_get_kept_room(room_id))
+
+
 @bp.get("/teach/<room_id>/handout")
-def handout(room_id: str) -> str:
-    """List the plan's items with links to `site`, where students can find Queue Lab after the class."""
-    room = _get_kept_room(room_id)
+def handout(room_id: str) -> str | Response:
+    """List the items that were shown, with links to `site`, where students can find Queue Lab after the class."""
+    room = service.get_kept_room(room_id)
+    if not auth.may_control(room) and service.has_joined(room, auth.read_identity(auth.STUDENT_COOKIE)):
+        return redirect(url_for("student.download", room_id=room.id))  # The instructor has passed this link on.
+    _require_control(room)
     validate_query({"site": ()})
     site = request.args.get("site", "").strip().rstrip("/") or join_links.find_origins()[0] + link("")
     if not site.startswith(("http://", "https://")) or len(site) > MAX_SITE_LENGTH:
         allowed = f"a URL such as https://lab.example.org, with at most {MAX_SITE_LENGTH} characters"
         raise BadRequestError([params.invalid_value("site", site, allowed, "Queue Lab URL")])
-    html = render_template("classroom/handout.html", plan=room.plan, site=site, qr_svg=join_links.qr_svg)
+    items = list_shown_items(room.plan, service.list_shown_screens(room))
+    html = render_template("classroom/handout.html", plan=room.plan, items=items, site=site, qr_svg=join_links.qr_svg)
     return image_access.show_class_images(html, room)
 
 

@@ -5,7 +5,7 @@ from werkzeug import Response
 
 from lessons.authoring import params
 from lessons.authoring.address import Address
-from webapp.classroom import auth, rendering, service
+from webapp.classroom import auth, rendering, service, take_away
 from webapp.classroom.models import Plan, PlanItem
 from webapp.classroom.repository.rooms import Room
 from webapp.classroom.views._forms import (
@@ -89,6 +89,15 @@ def stream(room_id: str) -> Response:
     if not service.has_joined(room, auth.read_identity(auth.STUDENT_COOKIE)):
         abort(403, service.NOT_JOINED)
     return rendering.stream_fragments(room, "student")
+
+
+@bp.get("/class/<room_id>/class.html")
+def download(room_id: str) -> Response:
+    """Send the screens that the class has shown so far, as one file."""
+    room = service.get_room(room_id)
+    if not service.has_joined(room, auth.read_identity(auth.STUDENT_COOKIE)):
+        abort(403, "Only students who joined this class can download it. Use the browser that you joined with.")
+    return take_away.send(room)
 
 
 @bp.post("/class/<room_id>/vote")

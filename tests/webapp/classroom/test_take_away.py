@@ -1,0 +1,175 @@
+"""What students keep of a class: its file, its handout and the links on its closing screen."""
+
+import pytest
+
+from tests.markup import parse_html
+from webapp.classroom import lesson_plans, offline_plan, plan_library, presentation, service
+from webapp.classroom.repository.rooms import DAY_S
+from webapp.offline import serving
+
+PLAN = """# Receipts
+Note: Opening notes.
+
+## First slide
+Welcome, everyone.
+Note: Private notes.
+
+## Ada gets two
+<!-- 5 min /redelivery?step=crash receipts-after-a-crash -->
+The lease ran out.
+
+## The solution
+Use a key.
+
+## Last slide
+Goodbye, everyone.
+"""
+SECRETS = ("Ada gets two", "The lease ran out", "order 1001 again", "2 receipts")
+
+
+@pytest.fixture
+def classroom(open_class):
+    return open_class(PLAN)
+
+
+@pytest.fixture
+def builds(monkeypatch):
+    """The screens of each file that was built."""
+    render = offline_plan.render_plan_file
+    builds = []
+
+    def count(plan, screens, **options):
+        builds.append(screens)
+        return render(plan, screens, **options)
+
+    serving.files.clear()
+    monkeypatch.setattr(offline_plan, "render_plan_file", count)
+    return builds
+
+
+def download(classroom, student):
+    response = student.get(f"{classroom.url}/class.html")
+    assert response.status_code == 200
+    assert response.headers["Content-Disposition"].startswith("attachment")
+    return response.text
+
+
+def read(html):
+    return html.replace("\xa0", " ").replace("\\u00a0", " ")
+
+
+def screens_of(classroom):
+    with classroom.app.app_context():
+        screens = service.list_shown_screens(classroom.room)
+    return [(state.phase, state.item, state.step, state.poll.crash) for state in screens if state.is_in_item]
+
+
+def jump(classroom, index):
+    assert classroom.post("move", item=index, version=classroom.room.version).status_code == 200
+
+
+def end(classroom):
+    classroom.press("end")
+    classroom.press()
+
+
+@pytest.mark.usefixtures("each_database")
+def test_a_student_downloads_a_whole_class_without_its_notes_or_its_id(classroom):
+    student = classroom.join()
+    classroom.advance_to("wrap_up")
+
+    assert parse_html(student.get(classroom.url).text).select_one("#take-away")["href"] == f"{classroom.url}/class.html"
+    html = read(download(classroom, student))
+    assert [text for text in (*SECRETS, "Welcome, everyone", "Use a key") if text not in html] == []
+    assert [text for text in ("Opening notes", "Private notes", classroom.id) if text in html] == []
+    assert classroom.page("class.html") == download(classroom, student)
+
+
+def test_a_skipped_slide_and_an_answer_that_was_not_revealed_are_nowhere(classroom):
+    student = classroom.join()
+    classroom.advance_to("voting")
+    while classroom.room.state.step != classroom.room.item.question.shown_at:
+        classroom.press()
+    jump(classroom, 3)
+    end(classroom)
+
+    file, handout, closing = download(classroom, student), classroom.page("handout"), student.get(classroom.url).text
+
+    for html in (file, handout, closing):
+        assert [text for text in (*SECRETS, "The solution", "Use a key") if text in read(html)] == []
+    for html in (file, handout):
+        assert "Goodbye, everyone" in html
+        assert classroom.room.plan.items[1].question.html in html
+
+
+def test_before_the_class_starts_the_handout_and_the_file_have_no_slide(classroom):
+    for html in (classroom.page("handout"), download(classroom, classroom.join())):
+        assert "Receipts" in html
+        assert "First slide" not in html
+        assert "Use a key" not in html
+
+
+def test_a_question_that_was_not_asked_is_left_out(classroom):
+    jump(classroom, 1)
+    question = classroom.room.item.question.html
+
+    assert question not in classroom.page("handout")
+    assert question not in classroom.page("class.html")
+
+
+def test_going_back_loses_nothing_and_repeats_nothing(classroom):
+    classroom.advance_to("wrap_up")
+    whole = screens_of(classroom)
+
+    while classroom.room.state.item:
+        classroom.press("back")
+
+    assert [screen for screen in screens_of(classroom) if screen in whole] == whole
+
+
+@pytest.mark.parametrize("name", ["30-minutes", pytest.param("90-minutes", marks=pytest.mark.integration)])
+def test_a_class_that_went_through_a_plan_has_the_screens_of_its_presentation(app, open_class, name):
+    with app.test_request_context():
+        text = plan_library.read_text(name)
+        expected = presentation.list_screens(lesson_plans.parse(text))
+    classroom = open_class(text)
+
+    classroom.advance_to("wrap_up")
+
+    assert screens_of(classroom) == [(s.phase, s.item, s.step, s.poll.crash) for s in expected if s.is_in_item]
+
+
+def test_the_file_is_built_once_for_the_class(classroom, builds):
+    students = [classroom.join() for _ in range(3)]
+    classroom.advance_to("wrap_up")
+    first = download(classroom, students[0])
+
+    classroom.advance_to("ended")
+
+    assert [download(classroom, student) for student in students] == [first] * 3
+    assert len(builds) == 1
+
+
+def test_a_class_that_is_too_large_is_tried_once_and_says_so(classroom, builds, monkeypatch):
+    monkeypatch.setattr(offline_plan, "MAX_FILE_SCREENS", 1)
+    classroom.press()
+
+    for _ in range(2):
+        response = classroom.join().get(f"{classroom.url}/class.html")
+        assert (response.status_code, "too many screens or images" in response.text) == (409, True)
+    assert len(builds) == 1
+
+
+def test_only_those_who_joined_can_download_and_only_for_a_day(classroom, app, clock):
+    student, stranger = classroom.join(), app.test_client()
+    classroom.press()
+    end(classroom)
+    url = f"{classroom.url}/class.html"
+
+    assert stranger.get(url).status_code == 403
+    assert student.get(f"{classroom.teach_url}/class.html").status_code == 403
+    assert student.get(f"{classroom.teach_url}/handout").location == url
+    clock.now += DAY_S - 1
+    assert "Welcome, everyone" in download(classroom, student)
+    clock.now += 1
+    assert student.get(url).status_code == 404
