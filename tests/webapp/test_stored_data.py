@@ -99,3 +99,17 @@ def test_a_class_in_mid_vote_goes_on_and_keeps_its_votes(old_app):
     rows = csv.DictReader(instructor.get(f"/teach/{room_id}/report.csv").data.decode("utf-8-sig").splitlines())
     votes = {(row["item"], row["option"]): row["first vote"] for row in rows if row["first vote"] not in ("", "0")}
     assert votes == {("2", "A"): "5", ("2", "B"): "2", ("3", "A"): "2"}
+
+
+def test_a_class_that_did_not_record_its_screens_has_its_visited_items_in_its_file_and_handout(old_app):
+    room_id = BROWSERS["room_id"]
+    with old_app.app_context():
+        service.run_command(room_id, "next", service.get_room(room_id).version)
+
+    file = browser_of(old_app, "student").get(f"/class/{room_id}/class.html").text
+    handout = browser_of(old_app, "instructor").get(f"/teach/{room_id}/handout").text
+
+    for html in (file, handout):
+        assert "wait for the mailer" in html
+        assert "Who removes a finished job?" in html
+        assert "The task." not in html

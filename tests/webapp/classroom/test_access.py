@@ -48,10 +48,11 @@ def test_a_signed_cookie_only_counts_if_the_server_has_an_instructor_key(app, cl
 
 def test_students_and_other_instructors_cannot_reach_a_rooms_instructor_pages(classroom, open_class):
     for client in (classroom.join(), open_class().instructor):
-        for path in ("speaker", "projector", "remote", "speaker/stream", "report", "report.csv", "handout"):
+        for path in ("speaker", "projector", "remote", "speaker/stream", "report", "report.csv", "class.html"):
             assert client.get(f"{classroom.teach_url}/{path}").status_code == 403
         for path in ("move", "settings", "hands", "pair", "reset-access", "delete"):
             assert client.post(f"{classroom.teach_url}/{path}").status_code == 403
+    assert open_class().instructor.get(f"{classroom.teach_url}/handout").status_code == 403
 
 
 @pytest.mark.parametrize("scheme", ["http", "https"])

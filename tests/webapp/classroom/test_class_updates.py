@@ -322,3 +322,18 @@ def test_a_class_gets_the_plans_new_images_and_keeps_no_others(app):
     assert (first_color, read_shown()) == ((0, 0, 0), (255, 255, 255))
     with app.app_context():
         assert list(plan_images.list_for_room(classroom.id)) == [path]
+
+
+def test_the_students_file_follows_an_update_and_keeps_a_new_question_secret(voting):
+    voting.advance_to("results")
+    assert "Who acks?" in voting.page("class.html")
+    voting.press()
+
+    changed = QUESTION.replace("Who acks?", "Who doesn't ack?")
+    discard = voting.update(NEW, WELCOME.replace("jbos", "jobs"), changed).json["discard"]
+    voting.update(NEW, WELCOME.replace("jbos", "jobs"), changed, discard=discard)
+
+    file = voting.page("class.html")
+    assert "A queue holds jobs" in file
+    assert "Mix flour" not in file
+    assert "The provider" not in file

@@ -81,6 +81,13 @@ def move(client, room_id, **form):
     assert client.post(f"/teach/{room_id}/move", data={"version": version, **form}, headers=JSON).status_code == 200
 
 
+def load_handout_images(client, room_id):
+    """Show every slide, and return the handout's images."""
+    while not select(client.get(f"/teach/{room_id}/speaker"), "[data-phase=wrap_up]"):
+        move(client, room_id, command="next")
+    return load_images(client, f"/teach/{room_id}/handout")
+
+
 def join(app, room_id):
     student = app.test_client()
     student.post(f"/class/{room_id}/join")
@@ -102,7 +109,7 @@ def test_images_show_in_the_editor_the_presentation_and_the_handout(author):
 
     assert load_images(author, url) == [RED, GREEN, BLUE]
     assert load_images(author, f"{url}/present?screen=2") == [RED]
-    assert load_images(author, f"/teach/{room_id}/handout") == [RED, BLUE]
+    assert load_handout_images(author, room_id) == [RED, BLUE]
     assert [image["alt"] for image in select(author.get(url), "img")] == ["A broker", "The answer", "Workers"]
 
 
@@ -229,7 +236,7 @@ def test_images_are_stored_once_if_used_and_deleted_with_their_last_plan_or_clas
     for url in (first, second):
         author.post(f"{url}/delete", data={"version": 1})
     assert count_images(app) == 1
-    assert load_images(author, f"/teach/{room_id}/handout") == [RED, RED]
+    assert load_handout_images(author, room_id) == [RED, RED]
 
     while not select(author.get(f"/teach/{room_id}/projector"), "[data-phase=ended]"):
         move(author, room_id, command="next")
@@ -290,7 +297,7 @@ def test_images_beside_the_plan_file_show_and_nothing_leads_out_of_its_folder(ap
     (folder / "public/a.png").write_bytes(SVG)
 
     assert load_images(author, "/teach/plans/your-plan/present?screen=2") == [SVG]
-    assert load_images(author, f"/teach/{room_id}/handout") == [RED]
+    assert load_handout_images(author, room_id) == [RED]
     assert load_images(author, copy_url) == [RED]
 
 

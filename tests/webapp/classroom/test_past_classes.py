@@ -193,7 +193,7 @@ def test_only_its_signed_in_instructor_can_delete_a_class_and_only_once_it_has_e
     assert client.post(f"{classroom.teach_url}/delete").status_code == 403
     assert classroom.post("delete").status_code == 200
     assert classroom.instructor.get(f"{classroom.teach_url}/report").status_code == 404
-    assert count_rows(database, "rooms", "students", "votes", "item_times") == [0, 0, 0, 0]
+    assert count_rows(database, "rooms", "students", "votes", "item_times", "shown_screens") == [0, 0, 0, 0, 0]
 
 
 @pytest.mark.parametrize("phase", ["results", "wrap_up"])
