@@ -1,0 +1,219 @@
+"""Exported files, opened from disk with the network off."""
+
+import urllib.request
+from html import escape
+
+import pytest
+from browser_helpers import PHONE, expect_newest_log_row
+from playwright.sync_api import expect
+from selenium.webdriver import ActionChains, Keys
+from selenium.webdriver.support.wait import WebDriverWait
+from webdrivers import start_firefox, start_webkit
+
+from lessons.catalog import contents
+from tests.decks import picture
+from tests.markup import parse_element, parse_html
+from webapp.cli import main
+
+CRASH = "/redelivery?crash=before-ack"
+SECTIONS = [f"/{chapter.slug}" for chapter in contents.lesson() if chapter.scenarios]
+PLAN = """# Leases `</script>`
+
+## A picture
+![A red box](red.png) `<!--<script></script><script>alert(1)</script>`
+
+Note: Only the speaker reads this.
+
+## The same picture
+![The box again](red.png)
+
+## Acks
+? When should a worker ack?
+- Before the work
+- [x] After the work
+
+## A crash
+<!-- /redelivery?crash=before-ack -->
+"""
+
+
+@pytest.fixture
+def export(tmp_path):
+    def export(source, *options):
+        file = tmp_path / "exported.html"
+        assert main(["export", str(source), "-o", str(file), *options]) == 0
+        return file
+
+    return export
+
+
+@pytest.fixture
+def plan(tmp_path):
+    (tmp_path / "red.png").write_bytes(picture())
+    (tmp_path / "plan.md").write_text(PLAN)
+    return tmp_path / "plan.md"
+
+
+@pytest.fixture
+def open_file(open_page):
+    """open_file(path) opens a file with the network off. The test fails if the file asks for anything."""
+    requests = []
+
+    def open_file(file, fragment="", **options):
+        page = open_page("about:blank", offline=True, **options)
+        page.on("request", lambda request: requests.append(request.url))
+        page.goto(file.as_uri() + fragment)
+        return page
+
+    yield open_file
+    assert [url for url in requests if not url.startswith("data:") and ".html" not in url] == []
+
+
+def read_stage(html):
+    """Return what a stage shows, without the buttons and links that only a server can offer."""
+    stage = parse_element(html, {"id": "stage"})
+    for control in stage.select(".diagram .action, .side .pill a"):
+        control.decompose()
+    names = ("caption", "clock", "outcome", "diagram", "panel", "running-line", "position", "side")
+    texts = {name: [part.get_text().split() for part in stage.select(f"[data-testid={name}]")] for name in names}
+    shapes = [(shape.name, shape.attrs) for shape in stage.select(".diagram > svg *")]
+    return texts, shapes, [line["data-line"] for line in stage.select(".line.current")]
+
+
+def fetch(url):
+    with urllib.request.urlopen(url) as response:
+        return response.read().decode()
+
+
+@pytest.mark.parametrize("address", [*SECTIONS, CRASH, "/retries/crowd", "/redelivery/compare"])
+def test_every_step_of_a_file_is_the_same_as_on_the_live_page(address, export, open_file, server):
+    page = open_file(export(address))
+    live = fetch(server.url + address)
+    assert read_stage(page.content())[1] == read_stage(live)[1], "It opens at the same picture."
+    run_url = parse_html(live).select_one("#stage [data-url]")["data-url"].partition("#")[0]
+    path, _, query = run_url.partition("?")
+    settings = [field for field in query.split("&") if field.partition("=")[0] not in ("", "step", "scene")]
+    total = int(page.locator("#seek").get_attribute("max"))
+
+    for tab in ("log", "code") if page.locator("#tab-code").count() else ("log",):
+        tabs = [] if "compare" in address else [f"tab={tab}"]
+        if tabs:
+            page.click(f"#tab-{tab}")
+        page.locator("#seek").fill("1")
+        for position in range(1, total + 1):
+            expect(page.locator("#step-number")).to_have_text(str(position))
+            fields = "&".join([*settings, *tabs, "view=embed", "step=1", f"move={position - 1}"])
+            shown = page.locator("#stage").evaluate("stage => stage.outerHTML")
+            assert read_stage(shown) == read_stage(fetch(f"{server.url}{path}?{fields}")), (tab, position)
+            page.keyboard.press("PageDown")
+
+
+def test_a_runs_controls_work_and_each_step_has_an_address(export, open_file, violations):
+    file = export(CRASH)
+    page = open_file(file, "#step=crash")
+    position = page.get_by_test_id("position")
+    expect(page.get_by_test_id("caption")).to_contain_text("crashes before it can ack")
+    page.get_by_test_id("forward").click()
+    expect(page).to_have_url(f"{file.as_uri()}#step=6")
+    expect(page.get_by_test_id("announcer")).to_contain_text(page.get_by_test_id("caption").inner_text())
+    page.get_by_test_id("back").click()
+    expect(page).to_have_url(f"{file.as_uri()}#step=crash")
+
+    page.get_by_label("More options").click()
+    page.get_by_role("link", name="Fast").click()
+    page.get_by_test_id("play").click()
+    expect(position).not_to_have_text("Step 5 of 13")
+    page.get_by_role("link", name="Pause").click()
+    page.get_by_role("link", name="Play", exact=True).click()
+    expect(page.get_by_test_id("play")).to_have_text("Play again")
+    expect_newest_log_row(page)
+    assert violations(page) == []
+
+    page.get_by_role("link", name="Why?").click()
+    page.get_by_test_id("causes").get_by_text("crashes before").click()
+    expect(page).to_have_url(f"{file.as_uri()}#step=crash&tab=why")
+    page.reload()
+    expect(position).to_have_text("Step 5 of 13")
+
+
+@pytest.mark.parametrize("kind", ["run", "plan"])
+def test_a_file_plays_in_a_sandbox_and_hands_the_keys_back_at_either_end(kind, export, plan, open_file, tmp_path):
+    file = export(CRASH if kind == "run" else plan)
+    host = tmp_path / "host.html"
+    host.write_text(
+        f'<iframe sandbox="allow-scripts" src="{escape(file.name)}" width="900" height="520"></iframe>'
+        '<output></output><script>onmessage = ({ data }) => document.querySelector("output").append(data)</script>'
+    )
+    page = open_file(host)
+    frame = page.frame_locator("iframe")
+    number = frame.locator("#step-number, #screen-number")
+    total = int(frame.locator(".position, #position > :first-child").inner_text().split()[-1])
+    frame.locator("main").click(position={"x": 5, "y": 5})
+    page.keyboard.press("PageUp")
+    expect(page.locator("output")).to_have_text("queue-lab:back")
+
+    frame.locator("main").click(position={"x": 5, "y": 5})
+    for _ in range(total - 1):
+        page.keyboard.press("PageDown")
+    expect(number).to_have_text(str(total))
+    expect(page.locator("output")).to_have_text("queue-lab:back")
+    page.keyboard.press("PageDown")
+    expect(page.locator("output")).to_have_text("queue-lab:backqueue-lab:next")
+
+
+@pytest.mark.parametrize("options", [{}, {"viewport": PHONE, "color_scheme": "dark"}])
+def test_a_plans_file_shows_its_slides_images_answers_and_runs(options, export, plan, open_file, violations):
+    page = open_file(export(plan, "--notes"), **options)
+    screen = page.locator("#class-screen")
+    expect(screen).to_contain_text("</script>")
+    for alt in ("A red box", "The box again"):
+        page.click("#next")
+        expect(screen.get_by_alt_text(alt)).to_have_js_property("naturalWidth", 40)
+    page.keyboard.press("PageUp")
+    expect(screen).to_contain_text("<!--<script></script><script>alert(1)</script>")
+    page.keyboard.press("n")
+    expect(page.locator("#notes-panel")).to_contain_text("Only the speaker reads this.")
+
+    page.keyboard.press("g")
+    page.get_by_role("link", name="Acks").click()
+    expect(screen).to_contain_text("When should a worker ack?")
+    expect(screen.locator(".correct")).to_have_count(0)
+    page.keyboard.press("PageDown")
+    expect(screen.locator(".correct")).to_contain_text("After the work")
+    page.keyboard.press("PageDown")
+    page.keyboard.press("l")
+    expect(page.locator("#class-stage .log li")).to_have_count(1)
+    expect(page.get_by_test_id("caption")).to_contain_text("Checkout enqueues")
+    assert violations(page) == []
+
+
+def test_a_plans_file_is_a_handout_on_paper_and_without_javascript(export, plan, open_file):
+    file = export(plan)
+    printed = open_file(file)
+    expect(printed.locator(".paper")).to_be_hidden()
+    printed.emulate_media(media="print")
+    for page in (printed, open_file(file, js=False)):
+        expect(page.locator(".projector")).to_be_hidden()
+        expect(page.locator(".paper").get_by_alt_text("A red box")).to_have_js_property("naturalWidth", 40)
+        expect(page.locator(".paper-answers + section")).to_contain_text("B. After the work")
+
+
+@pytest.mark.parametrize("start", [start_firefox, start_webkit])
+def test_files_work_in_the_other_browsers(start, export, plan):
+    with start() as driver:
+
+        def wait_for(selector, text):
+            script = "return document.querySelector(arguments[0]).textContent"
+            WebDriverWait(driver, 15).until(lambda _: text in driver.execute_script(script, selector))
+
+        driver.get(export(CRASH).as_uri() + "#step=12")
+        wait_for("#step-number", "12")
+        driver.find_element("id", "play").click()
+        wait_for("#play", "Play again")
+
+        driver.get("about:blank")
+        driver.get(export(plan).as_uri())
+        ActionChains(driver).send_keys(Keys.PAGE_DOWN, Keys.PAGE_DOWN).perform()
+        wait_for("#class-screen", "The same picture")
+        width = "return document.querySelector('#class-screen img').naturalWidth"
+        WebDriverWait(driver, 15).until(lambda _: driver.execute_script(width) == 40)
