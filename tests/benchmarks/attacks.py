@@ -55,6 +55,8 @@ ATTACKS = {
     # end extras
     "16 huge retry storms": Attack(HUGE_STORM, 16),
     "200 long sales": Attack("/job-queue/add-workers?sale=long&workers={}", 200, numbers=itertools.cycle(range(5, 12))),
+    "200 exported runs": Attack("/retries/run.html?seed={}", 200),
+    "200 exported workshops": Attack("/teach/plans/90-minutes/plan.html?site=https://lab{}.example", 200),
     "400 abandoned HEAD /teach": Attack("/teach", 400, abandon=True, method="HEAD"),
     "2,100 chapter pages": Attack("/retries?seed={}", 2_100),
 }

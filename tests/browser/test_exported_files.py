@@ -183,7 +183,7 @@ def test_a_plans_file_shows_its_slides_images_answers_and_runs(options, export, 
     page.keyboard.press("PageDown")
     page.keyboard.press("l")
     expect(page.locator("#class-stage .log li")).to_have_count(1)
-    expect(page.get_by_test_id("caption")).to_contain_text("Checkout enqueues")
+    expect(page.get_by_test_id("caption")).to_contain_text("Ada has paid")
     assert violations(page) == []
 
 
