@@ -32,7 +32,8 @@ nav:
       - Python API: python-api.md
   - Development:
       - Architecture: architecture.md
-      - Writing content: authoring.md
+      - Add a chapter: authoring.md
+      - Content reference: content-reference.md
       - Performance: performance.md
 
 plugins:

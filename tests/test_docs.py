@@ -4,23 +4,16 @@ import ast
 import builtins
 import re
 import runpy
+import shutil
 import subprocess
 import sys
-from dataclasses import replace
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 from browser_helpers import TIMEOUT_MS, find_chromium
 
-from lessons.authoring.predictions import resolve
-from lessons.authoring.scenes import parse_sections
-from lessons.catalog import markdown
-from lessons.chapters.c05_redelivery import diagram, programs, questions, scenarios
-from tests.lessons.chapters.helpers import find_cramped_boxes
 from tests.tiers import skip_or_fail
 from webapp import create_app
-from webapp.stage.svg import render_picture
 
 ROOT = Path(__file__).resolve().parent.parent
 
@@ -67,9 +60,29 @@ def page():
     run_as_test_file(read("docs/page-tests.md").partition("## In a browser")[2], tmp_path, monkeypatch)
 
 
-def test_each_example_in_the_authors_guide_imports_every_name_that_it_uses(tmp_path):
+@pytest.mark.integration
+def test_the_chapter_of_the_tutorial_passes_the_tests_of_a_chapter(tmp_path, monkeypatch):
+    monkeypatch.delenv("PYTEST_ADDOPTS", raising=False)
+    monkeypatch.setenv("PYTHONPATH", str(tmp_path))
+    for name in ("lessons", "tests"):
+        shutil.copytree(ROOT / name, tmp_path / name, ignore=shutil.ignore_patterns("__pycache__"))
+    shutil.copy(ROOT / "pyproject.toml", tmp_path)
+    for name in ("webapp", "templates", "static"):
+        (tmp_path / name).symlink_to(ROOT / name)
+    tutorial = read("docs/authoring.md")
+    folder = tmp_path / re.search(r"mkdir (\S+)", tutorial)[1]
+    folder.mkdir(exist_ok=True)  # An author may have followed the tutorial already.
+    for name, text in re.findall(r'```\w+ title="(.+?)"\n(.*?)```', tutorial, re.DOTALL):
+        (folder / name).write_text(text, encoding="utf-8")
+
+    # If no test has the chapter's name, pytest fails too.
+    command = ["pytest", "-q", "tests/lessons/chapters", "-k", "[restarts", "--snapshot-update"]
+    subprocess.run([sys.executable, "-m", *command], cwd=tmp_path, check=True)
+
+
+def test_each_example_in_the_content_reference_imports_every_name_that_it_uses(tmp_path):
     file = tmp_path / "example.py"  # A puzzle reads the source of its function.
-    for code in re.findall(r"```python\n(.*?)```", read("docs/authoring.md"), re.DOTALL):
+    for code in re.findall(r"```python\n(.*?)```", read("docs/content-reference.md"), re.DOTALL):
         file.write_text(code, encoding="utf-8")
         defined = vars(builtins) | runpy.run_path(str(file))
         nodes = list(ast.walk(ast.parse(code)))
@@ -78,55 +91,6 @@ def test_each_example_in_the_authors_guide_imports_every_name_that_it_uses(tmp_p
         assigned = {name.id for name in names if isinstance(name.ctx, ast.Store)}
 
         assert {name.id for name in names} <= {*defined, *arguments, *assigned}
-
-
-def paste(code, module):
-    """Return the names that a module would have with `code` added. Fail if the code replaces one of them.
-
-    An author who has followed the guide already has all of the example's names, and that isn't a clash.
-    """
-    names = dict(vars(module))
-    exec(code, names)
-    replaced = [name for name, value in vars(module).items() if names[name] is not value]
-    is_pasted_already = names.keys() == vars(module).keys()
-    assert is_pasted_already or replaced == []
-    return names
-
-
-@pytest.fixture
-def example_scenario():
-    section = read("docs/authoring.md").partition("### Add a scenario")[2]
-    program, declaration = re.findall(r"```python\n(.*?)```", section, re.DOTALL)[:2]
-
-    names = paste(declaration, scenarios)
-    names["programs"] = SimpleNamespace(**paste(program, programs))
-    return names["RESTART"]
-
-
-def test_the_examples_of_a_scenario_a_question_and_a_scene_fit_together(example_scenario):
-    guide = read("docs/authoring.md")
-    code = re.search(r"### Predictions.*?```python\n(.*?)```", guide, re.DOTALL)[1]
-    text = re.search(r"### Scenes.*?```markdown\n(.*?)```", guide, re.DOTALL)[1]
-    scenario = replace(example_scenario, slug="redelivery/restart")
-    imports, _, declaration = code.partition("\n\n")
-    question = eval(declaration, paste(imports, questions))
-
-    (scene,) = parse_sections("text.md", markdown.parse(text), [scenario], [question.name], [])
-    prediction = resolve(question, scenario)
-
-    assert (question.scenario, prediction.params) == (scenario.name, scene.params)
-    assert scene.step == question.ask_at
-
-
-def test_the_example_of_a_diagram_has_room_for_the_example_of_a_scenario(example_scenario):
-    section = read("docs/authoring.md").partition("### Diagrams")[2]
-    code = re.search(r"```python\n(.*?)```", section, re.DOTALL)[1]
-    draw = paste(code, diagram)["draw_restart"]
-    run = replace(example_scenario, diagram=draw).play(crash="before-ack")
-
-    assert find_cramped_boxes(run) == []
-    assert "duplicate" in render_picture(draw(run.end), "wide")
-    assert "duplicate" in render_picture(draw(run.end), "tall")
 
 
 def test_the_boxes_that_the_docs_list_are_on_the_page_that_they_name(tmp_path):

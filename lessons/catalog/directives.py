@@ -1,4 +1,4 @@
-"""Check the directives in a Markdown file, such as `{{ code FILE NAME }}`. docs/authoring.md says what each does."""
+"""Check the directives in a Markdown file, such as `{{ code FILE NAME }}`. See docs/content-reference.md."""
 
 import re
 from collections.abc import Iterator, Sequence

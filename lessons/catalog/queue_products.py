@@ -1,7 +1,7 @@
 """Load the registry of queue products: one file per product in `lessons/queue_products/`.
 
 A file starts with TOML between two `+++` lines. Its keys are the fields of `QueueProduct`, `Preset` and
-`ProductSetting`. `title`, `docs` and `docs_url` are required. "Queue products" in docs/authoring.md has an example.
+`ProductSetting`. `title`, `docs` and `docs_url` are required. docs/content-reference.md has an example.
 
 A product that is in the comparison also has a `summary`, and answers each question of `lessons/queue_questions.md`,
 in the same order:

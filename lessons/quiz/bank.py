@@ -1,4 +1,4 @@
-"""Load the questions in questions/, which has one Markdown file per objective. See docs/authoring.md for the format."""
+"""Load the questions in questions/, which has one Markdown file per objective. See docs/content-reference.md."""
 
 import re
 from dataclasses import dataclass, replace

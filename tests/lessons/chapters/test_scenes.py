@@ -1,4 +1,4 @@
-"""The rules that keep a chapter's text and its stage in agreement. See docs/authoring.md."""
+"""The rules that keep a chapter's text and its stage in agreement. See docs/content-reference.md."""
 
 import re
 from collections import Counter
