@@ -2,7 +2,7 @@
 
 import pytest
 
-from lessons.catalog import contents
+from lessons.catalog import contents, excerpts
 
 TOPICS = {
     "production": [
@@ -19,6 +19,6 @@ TOPICS = {
 
 @pytest.mark.parametrize("slug", TOPICS)
 def test_chapter_covers_the_source_lessons_topics(slug):
-    text = contents.chapter(slug).text.lower()
+    text = excerpts.read_source(f"{contents.chapter(slug).folder}/text.md").lower()
 
     assert [topic for topic in TOPICS[slug] if topic.lower() not in text] == []
