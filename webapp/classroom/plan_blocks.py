@@ -5,7 +5,7 @@ from functools import cached_property
 from html import unescape
 from urllib.parse import unquote
 
-from webapp.classroom import plan_markup, slide_html
+from webapp.classroom import plan_markup, plan_notes, slide_html
 from webapp.classroom.plan_directives import Directive
 from webapp.classroom.plan_lines import Line, read_lines
 
@@ -66,9 +66,9 @@ class Block:
     def screen_text(self) -> str:
         return "\n".join(line.text for line in self.screen).strip("\n")
 
-    @property
+    @cached_property
     def notes_text(self) -> str:
-        return "\n".join(note.text.strip() for note in self.notes).strip()
+        return plan_notes.strip_margins("\n".join(note.text for note in self.notes))
 
     @cached_property
     def notes_html(self) -> str:
@@ -78,7 +78,7 @@ class Block:
         if (
             not text
             or slide_html.is_too_long(text)
-            or not (has_image or (self.is_in_deck and "After the vote:" not in text))
+            or not (has_image or (self.is_in_deck and plan_notes.AFTER_THE_VOTE not in text))
         ):
             return ""
         markdown = plan_markup.simplify(read_lines(text), self.is_in_deck)

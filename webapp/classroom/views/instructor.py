@@ -19,6 +19,7 @@ from webapp.classroom import (
     lesson_plans,
     plan_images,
     plan_library,
+    plan_notes,
     poll_questions,
     rendering,
     report,
@@ -54,6 +55,7 @@ bp.before_request(refuse_abandoned_write)
 bp.after_request(identity.private)
 bp.add_app_template_filter(poll_questions.format_text, "poll_text")
 bp.add_app_template_filter(image_tags.remove, "without_images")
+bp.add_app_template_global(plan_notes.render, "paragraphs")
 bp.add_app_template_global(auth.is_class_laptop)
 bp.add_app_template_global(is_local_request)
 bp.add_app_template_global(service.next_sequence)
