@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 
 import gevent
 from gevent import monkey
-from PIL import Image, ImageFile, ImageOps, ImageSequence
+from PIL import Image, ImageFile, ImageOps, ImageSequence, UnidentifiedImageError
 
 from webapp.classroom.limits import MAX_ANIMATION_PIXELS, MAX_IMAGE_PIXELS
 from webapp.classroom.repository.images import ScaledImage
@@ -53,10 +53,11 @@ def scale(original: bytes) -> ScaledImage:
 
 def find_extension(original: bytes) -> str:
     """Return the file extension, such as "png", for an image that `scale` accepts."""
-    if _is_svg(original):
+    try:
+        with Image.open(io.BytesIO(original), formats=PILLOW_FORMATS) as image:
+            return MEDIA_TYPES[image.format or ""].removeprefix("image/")
+    except UnidentifiedImageError:  # `_is_svg` is slow for a first tag that holds a whole drawing, as draw.io's does.
         return "svg"
-    with Image.open(io.BytesIO(original), formats=PILLOW_FORMATS) as image:
-        return MEDIA_TYPES[image.format or ""].removeprefix("image/")
 
 
 def run_in_thread(work: Callable[[], T]) -> T:
