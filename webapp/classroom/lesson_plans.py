@@ -4,6 +4,7 @@ The flag `work` ends an item with a work period. `goals=` or `rounds=` says how 
 student must finish in it. Next visits a run's named steps and its last step, unless `steps=` lists others or is "all".
 """
 
+import hashlib
 import re
 from collections import Counter
 from dataclasses import dataclass, field, replace
@@ -28,7 +29,7 @@ from webapp.classroom.plan_directives import Directive
 from webapp.classroom.plan_lines import Omission
 from webapp.classroom.plan_syntax import Kind, read_outline, split_blocks
 from webapp.classroom.poll_questions import InvalidQuestionError
-from webapp.util.cache import cached
+from webapp.util.cache import LRUCache
 
 MAX_MISTAKES_A_SLIDE = 20  # The rest are reported once these are fixed.
 SCREEN_LINES = 16  # What the projector shows at about its usual size.
@@ -77,9 +78,16 @@ class CheckedPlan:
         return sum(entry.block.directive.minutes for entry in self.entries)
 
 
-@cached(50)
+# Teach lists all of an instructor's plans. The keys are hashes, so that the texts needn't stay in memory.
+_summaries = LRUCache[PlanSummary](4_000_000, size=lambda summary: len(summary.title) + len(summary.html) + 500)
+
+
 def summarize(text: str) -> PlanSummary:
     """Return a plan's title, opening text and length, without checking it or recording its runs."""
+    return _summaries.get(hashlib.sha256(text.encode()).digest(), lambda: _read_summary(text))
+
+
+def _read_summary(text: str) -> PlanSummary:
     opening, blocks = split_blocks(text[:MAX_CHARACTERS])
     return PlanSummary(opening.title, opening.html, sum(block.directive.minutes for block in blocks))
 
