@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import lru_cache
 from itertools import pairwise
 from typing import Any
@@ -17,6 +17,7 @@ from lessons.catalog import excerpts
 
 PLUGINS = (table,)
 DIRECTIVE = re.compile(r"^\{\{ (?P<name>[a-z-]+) ?(?P<argument>.*?) \}\}$\n?", re.MULTILINE)
+HEADING = re.compile(r"^#{1,6} .*\n?", re.MULTILINE)
 
 Token = dict[str, Any]
 
@@ -59,7 +60,7 @@ def parse(text: str) -> tuple[Block, ...]:
     line = 1
     for start, end in pairwise(sorted({*state.env["cuts"], state.cursor_max})):
         token = state.env["tokens_at"].get(start)
-        for source in [text[start:end]] if token else _split_at_directives(text[start:end]):
+        for source in [text[start:end]] if token else _split_prose(text[start:end]):
             blocks.append(_build_block(source, line, token))
             line += source.count("\n")
     return tuple(blocks)
@@ -85,8 +86,10 @@ def split_sections(text: str, level: int = 2) -> tuple[str, list[tuple[str, str]
     return join(intro).strip(), [(heading.name, join(body).strip()) for heading, *body in sections]
 
 
-def _split_at_directives(source: str) -> list[str]:
-    cuts = {0, len(source), *(position for match in DIRECTIVE.finditer(source) for position in match.span())}
+def _split_prose(source: str) -> list[str]:
+    """Split at each directive, and at a heading directly below a quote, which mistune takes for more of the quote."""
+    matches = [*DIRECTIVE.finditer(source), *(HEADING.finditer(source) if source.lstrip().startswith(">") else ())]
+    cuts = {0, len(source), *(position for match in matches for position in match.span())}
     return [source[start:end] for start, end in pairwise(sorted(cuts))]
 
 
@@ -99,6 +102,8 @@ def _build_block(source: str, line: int, token: Token | None) -> Block:
         return Block("blank", source, line)
     if directive := DIRECTIVE.fullmatch(source):
         return Block("directive", source, line, directive["name"], directive["argument"])
+    if HEADING.fullmatch(source):
+        return replace(parse(source)[0], line=line)
     tree: Any = _parse_tree(source)
     nodes = list(_walk(tree))
     links = tuple(node["attrs"]["url"] for node in nodes if node["type"] == "link")
