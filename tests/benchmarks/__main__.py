@@ -16,6 +16,7 @@ from tests.benchmarks import (
     pages,
     past_classes,
     streams,
+    take_away,
     waits,
 )
 from tests.benchmarks.extras import playground  # extras
@@ -32,6 +33,7 @@ BENCHMARKS = {
     "class": classes.run,
     "decks": decks.run,
     "exports": exports.run,
+    "take-away": take_away.run,
     "past-classes": past_classes.run,
     "choices": choices.run,
     "pages": pages.run,
