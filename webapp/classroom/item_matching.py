@@ -48,7 +48,12 @@ def match_items(old: Sequence[PlanItem], new: Sequence[PlanItem]) -> dict[int, i
     pair(lambda item: True, MIN_SIMILARITY)
     pair(lambda item: item.url)
     pair(lambda item: item.title)
-    return matches
+    # "Is this safe?" can be asked of many things. Under another title and in another place, it's another question.
+    return {
+        before: after
+        for before, after in matches.items()
+        if not (_shares_only_question(old[before], new[after]) and _has_moved(before, matches))
+    }
 
 
 def is_same_question(old: PlanItem, new: PlanItem) -> bool:
@@ -62,6 +67,17 @@ def is_same_question(old: PlanItem, new: PlanItem) -> bool:
     before = _text_beside_question(old)
     after = _text_beside_question(new)
     return not (before and after) or _similarity(_trigrams(before), _trigrams(after)) >= MIN_SIMILARITY
+
+
+def _shares_only_question(old: PlanItem, new: PlanItem) -> bool:
+    """Return whether a question's slide has another title, and neither a run nor any text to recognize it by."""
+    if not old.question or old.url or (_text_beside_question(old) and _text_beside_question(new)):
+        return False
+    return _similarity(_trigrams(old.title), _trigrams(new.title)) < MIN_SIMILARITY
+
+
+def _has_moved(old_index: int, matches: dict[int, int]) -> bool:
+    return any((before < old_index) != (after < matches[old_index]) for before, after in matches.items())
 
 
 def _content(item: PlanItem) -> Hashable:

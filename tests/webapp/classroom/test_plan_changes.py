@@ -16,6 +16,7 @@ NEW = "## Bread\nMix flour with water."
 SAFE = "## Quiz\n`{}`\n\n? Is this safe?\n- Yes\n- [x] No"
 FIRST = SAFE.format("send(receipt); queue.ack(job)")
 SECOND = SAFE.format("with db.begin(): insert_row(order, outbox)")
+BARE = "## {}\n? Is this safe?\n- Yes\n- [x] No"
 RUN = "## Run\n<!-- 3 min {} -->"
 VOTES = flow.RoundSummary(turnout=1, correct_share=0.5, leaders=("A",))
 
@@ -57,6 +58,10 @@ def list_states(plan):
         ([FIRST, SECOND], [SECOND], {1: 0}),
         ([LEASES, FIRST, ACKS], [FIRST, LEASES, FIRST, ACKS], {0: 1, 1: 2, 2: 3}),
         ([FIRST, LEASES, FIRST], [LEASES, FIRST], {1: 0, 2: 1}),
+        ([BARE.format("Ack first"), LEASES], [LEASES, BARE.format("The outbox")], {1: 0}),
+        ([BARE.format("Ack frist"), LEASES], [LEASES, BARE.format("Ack first")], {0: 1, 1: 0}),
+        ([BARE.format("Quiz"), LEASES], [NEW, BARE.format("Your turn"), LEASES], {0: 1, 1: 2}),
+        ([FIRST, LEASES], [LEASES, FIRST.replace("Quiz", "Your turn")], {0: 1, 1: 0}),
         (["## 租约\n租约让其他工人暂时看不到这个任务"], [NEW, "## 租期\n租约让其他工人暂时看不见这个任务"], {0: 1}),
     ],
 )
