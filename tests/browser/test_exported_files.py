@@ -201,6 +201,7 @@ def test_a_plans_file_is_a_handout_on_paper_and_without_javascript(export, plan,
 @pytest.mark.parametrize("start", [start_firefox, start_webkit])
 def test_files_work_in_the_other_browsers(start, export, plan):
     with start() as driver:
+        driver.set_window_size(900, 600)
 
         def wait_for(selector, text):
             script = "return document.querySelector(arguments[0]).textContent"
@@ -210,6 +211,8 @@ def test_files_work_in_the_other_browsers(start, export, plan):
         wait_for("#step-number", "12")
         driver.find_element("id", "play").click()
         wait_for("#play", "Play again")
+        hidden_px = "return panel.scrollHeight - panel.clientHeight - panel.scrollTop"
+        WebDriverWait(driver, 15).until(lambda _: driver.execute_script(hidden_px) <= 2)
 
         driver.get("about:blank")
         driver.get(export(plan).as_uri())

@@ -82,7 +82,7 @@ def render_run_file(view: ViewState | ComparisonView, site: str = "") -> str:
         durations_ms = {pace_ms: replace(frame, pace_ms=pace_ms).duration_ms(number) for pace_ms in paces_ms}
         facts = {"step": number, "name": frame.step_name(number), "plays": number in play_stops}
         pack.add(_render_stage(frame, site), variants, durationsMs=durations_ms, **facts)
-    opening = {"step": start.step, "tab": getattr(start, "tab", "log"), "paceMs": start.pace_ms}
+    opening = {"step": start.step, "tab": start.tab, "paceMs": start.pace_ms}
     live_query = {**view.run_query, "step": view.step_name(view.step)}
     return render_document(
         "offline/run.html",
@@ -98,6 +98,7 @@ def render_run_file(view: ViewState | ComparisonView, site: str = "") -> str:
 def _move_into_file(view: ViewState | ComparisonView) -> _RunInFile | _ComparisonInFile:
     """Return the view without what only a server can offer, at the latest step that the file has."""
     step = view.stops[max(view.position - 1, 0)]
+    tab = view.tab if view.tab in TABS else "log"
     if isinstance(view, ComparisonView):
         return _ComparisonInFile(
             chapter_slug=view.chapter_slug,
@@ -105,10 +106,10 @@ def _move_into_file(view: ViewState | ComparisonView) -> _RunInFile | _Compariso
             frames=view.frames,
             given=view.given,
             step=step,
+            tab=tab,
             mode="embed",
             pace_ms=view.pace_ms,
         )
-    tab = view.tab if view.tab in TABS else "log"
     return _RunInFile(run=view.run, step=step, tab=tab, mode="embed", pace_ms=view.pace_ms)
 
 

@@ -40,12 +40,23 @@ function markSpeed(content) {
   content.querySelector(".menu")?.toggleAttribute("open", document.querySelector(".menu[open]") !== null);
 }
 
-async function show() {
+/** Return how far down the log is if the reader has scrolled it up from its newest row, or else undefined. */
+function findReadingPosition() {
+  const log = document.querySelector("#panel.panel-log");
+  return log && log.scrollTop < log.scrollHeight - log.clientHeight - 2 ? log.scrollTop : undefined;
+}
+
+/** @param {boolean} keepsLogPosition */
+async function show(keepsLogPosition) {
+  const readingPosition = keepsLogPosition ? findReadingPosition() : undefined;
   const quiet = !hasOpened;
   hasOpened = true;
   if (!quiet) writeFragment({ step: frames[index].name, ...(tab === data.opening.tab ? {} : { tab }) });
   await showFrame(frames[index], [tab, isPlaying ? "playing" : ""], markSpeed);
   /** @type {HTMLInputElement} */ (byId("seek")).value = String(index + 1);
+  // WebKit scrolls the log to its top whenever the diagram is replaced.
+  if (readingPosition === undefined) revealNewestLogRows();
+  else document.querySelector("#panel.panel-log")?.scrollTo(0, readingPosition);
   revealRunningLine();
   announceChanges({ quiet });
 }
@@ -57,9 +68,10 @@ async function show() {
 function goTo(target, plays = false, delayMs = paceMs) {
   clearTimeout(timer);
   index = Math.min(Math.max(target, 0), last);
+  const keepsLogPosition = isPlaying; // The log can be reread during playback, and after Pause.
   isPlaying = plays && index < last;
   if (isPlaying) timer = setTimeout(playNext, delayMs);
-  show();
+  show(keepsLogPosition);
 }
 
 function playNext() {
@@ -74,12 +86,11 @@ function follow(fields) {
   const newPace = fields.get("pace") ?? "";
   if (Object.hasOwn(frames[0].durationsMs, newPace)) paceMs = Number(newPace);
   if (!["step", "move", "play"].some((name) => fields.has(name))) {
-    show();
+    show(hasOpened);
     return;
   }
   const named = findFrame(fields.get("step") ?? "");
   goTo((named < 0 ? index : named) + (Math.trunc(Number(fields.get("move"))) || 0), fields.get("play") === "1");
-  if (fields.get("play") !== "0") revealNewestLogRows();
 }
 
 document.addEventListener("input", ({ target }) => {
@@ -93,7 +104,6 @@ addEventListener("keydown", (event) => {
   const target = index + (shortcut === "next" ? 1 : -1);
   if (!frames[target] && !event.repeat) leaveFrame(shortcut);
   goTo(target);
-  revealNewestLogRows();
 });
 
 followFragments(follow);

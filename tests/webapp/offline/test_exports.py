@@ -64,6 +64,12 @@ def test_the_stages_menu_offers_the_run_on_the_screen(client, page):
     assert all(name in response.text for name in ("The Inter Project", "JetBrains Mono Project", "Lucide"))
 
 
+@pytest.mark.parametrize("path", ["/redelivery", "/redelivery/compare"])
+def test_a_file_can_leave_out_the_log(client, path):
+    stage = parse_element(client.get(f"{path}/run.html?tab=none").text, {"id": "stage"})
+    assert stage.select(".diagram") and not stage.select(".log")
+
+
 def test_links_lead_to_the_given_server_and_not_through_this_ones_prefix(make_app):
     html = make_app(PREFIX="/lab").test_client().get("/lab/redelivery/compare/run.html?site=https://a.example/q/").text
     ours = {url for url in list_addresses(html) if "zudojs" not in url}
