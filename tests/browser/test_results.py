@@ -262,6 +262,27 @@ def test_on_a_phone_a_message_leaves_the_caption_readable(open_page, control):
     assert held.message.bounding_box()["y"] >= caption["y"] + caption["height"]
 
 
+@pytest.mark.parametrize("choice", ["diagram", "log"])
+def test_on_a_phone_a_message_leaves_run_in_sight(open_page, choice):
+    held = HeldScene(open_page, "/redelivery", "slow-jobs", PHONE)
+    held.start_run(ANSWER)
+    held.page.get_by_test_id(f"show-{choice}").click()
+    held.page.locator("#tab-settings").click()
+    held.page.locator(".settings select").select_option(index=1)
+    wait_for_scrolling(held.page)
+    if choice == "diagram":
+        held.page.get_by_test_id("settings").evaluate("(form) => form.scrollIntoView()")
+
+    held.finish_run()
+
+    expect(held.message).to_contain_text("Not quite.")
+    expect(held.message).to_be_in_viewport(ratio=0.99)
+    buttons = held.page.locator(".settings .form-actions")
+    expect(buttons).to_be_in_viewport(ratio=0.99)
+    box = buttons.bounding_box()
+    assert held.message.bounding_box()["y"] >= box["y"] + box["height"]
+
+
 def test_a_late_verdict_does_not_undo_scrolling_after_continue(open_page):
     held = HeldScene(open_page, "/redelivery", "slow-jobs", DESKTOP)
     held.start_run(ANSWER)

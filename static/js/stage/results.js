@@ -1,7 +1,7 @@
 // A result that the learner can't see is repeated in a status message, so that the page needn't scroll to it.
 
 import { showStatus } from "../lib/status.js";
-import { sideBySide, topOf, visibleTop } from "./page.js";
+import { bottomOf, findAll, sideBySide, topOf, visibleTop } from "./page.js";
 
 const FIRST_LINE_PX = 32; // The first line says whether the learner was right.
 
@@ -25,17 +25,18 @@ export function reportFromScene(scene, result) {
   showStatus(describe(scene, result));
 }
 
-/** On a narrow screen, a message is at the top. If it would cover the run's caption there, move it below the caption. */
-function keepClearOfCaption() {
+/** On a narrow screen, a message is at the top. If it would cover the caption or Run there, move it below them. */
+function keepMessageClear() {
   status.style.marginTop = "";
   if (sideBySide.matches || !status.textContent) return;
-  const message = status.getBoundingClientRect();
-  const caption = document.getElementById("caption").getBoundingClientRect();
-  const overlaps = caption.top < message.bottom && caption.bottom > message.top;
-  const fitsBelow = caption.bottom + message.bottom < innerHeight;
-  if (overlaps && fitsBelow) status.style.marginTop = `${caption.bottom}px`;
+  const reach = bottomOf(status);
+  for (const part of findAll("#caption, #stage .form-actions")) {
+    const overlaps = topOf(part) < bottomOf(status) && bottomOf(part) > topOf(status);
+    const fitsBelow = bottomOf(part) + reach < innerHeight;
+    if (overlaps && fitsBelow) status.style.marginTop = `${bottomOf(part)}px`;
+  }
 }
 
-new MutationObserver(keepClearOfCaption).observe(status, { childList: true });
-document.addEventListener("stage:change", keepClearOfCaption);
-addEventListener("scroll", keepClearOfCaption);
+new MutationObserver(keepMessageClear).observe(status, { childList: true });
+document.addEventListener("stage:change", keepMessageClear);
+addEventListener("scroll", keepMessageClear);
