@@ -150,7 +150,7 @@ class ClockAdvanced(Fact):
 
     `activity` is what the actor did meanwhile, if anything. `polled` is true if this step stands for several waits and
     the empty polls between them. `due` holds the delayed jobs that became ready, and `expired` the jobs whose leases
-    ran out.
+    ran out. Of those, `exhausted` have no attempts left.
     """
 
     label = "clock"
@@ -160,6 +160,7 @@ class ClockAdvanced(Fact):
     polled: bool = False
     due: tuple[JobRef, ...] = ()
     expired: tuple[JobRef, ...] = ()
+    exhausted: tuple[JobRef, ...] = ()
 
 
 @event

@@ -35,6 +35,8 @@ class JobState(NamedTuple):
     holder: str | None = None
     last_error: str | None = None
     since_ms: int = 0
+    is_exhausted: bool = False
+    """Whether it is only waiting to be dead-lettered, because its last lease has expired."""
 
 
 @dataclass(slots=True)
@@ -83,7 +85,7 @@ class QueueState:
     def update(self, id: str, **changes: object) -> JobState:
         """Change an unfinished job's record."""
         before = self.by_id[id]
-        job = before._replace(**changes)  # type: ignore[arg-type]
+        job = before._replace(**{"is_exhausted": False, **changes})  # type: ignore[arg-type]
         self.by_id[id] = job
         self.counts[before.lane] -= 1
         self.counts[job.lane] += 1
@@ -98,7 +100,8 @@ class QueueState:
 
     def finish(self, id: str, lane: str, **changes: object) -> JobState:
         """Move a job to the "done" or the "dead" lane."""
-        job = self.remove(id)._replace(lane=lane, leased_until_ms=0, holder=None, **changes)  # type: ignore[arg-type]
+        job = self.remove(id)._replace(lane=lane, leased_until_ms=0, holder=None, is_exhausted=False)
+        job = job._replace(**changes)  # type: ignore[arg-type]
         if lane == "done":
             self.done.append(job)
         else:
@@ -201,7 +204,9 @@ class State:
             jobs_changed = tuple(job for change in changes for job in change.jobs)
             return Changes(jobs=jobs_changed, rows=tuple(row for change in changes for row in change.rows))
         if isinstance(fact, facts.ClockAdvanced):
-            jobs = [(job.queue, self._make_visible(job, at_ms)) for job in (*fact.due, *fact.expired)]
+            jobs = [
+                (job.queue, self._make_visible(job, at_ms, job in fact.exhausted)) for job in (*fact.due, *fact.expired)
+            ]
             return Changes(jobs=tuple(jobs))
         self._apply_to_processes(fact, at_ms)
         job = facts.job_of(fact)
@@ -213,10 +218,10 @@ class State:
             return Changes()
         return Changes(jobs=((job.queue, changed),))
 
-    def _make_visible(self, job: JobRef, now_ms: int) -> JobState:
+    def _make_visible(self, job: JobRef, now_ms: int, is_exhausted: bool) -> JobState:
         queue = self.by_name[job.queue]
         lane = _lane(queue.by_id[job.id].run_at_ms, now_ms)
-        return queue.update(job.id, lane=lane, holder=None, since_ms=now_ms)
+        return queue.update(job.id, lane=lane, holder=None, since_ms=now_ms, is_exhausted=is_exhausted)
 
     def _apply_to_processes(self, fact: Fact, at_ms: int) -> None:
         match fact:

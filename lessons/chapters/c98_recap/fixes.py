@@ -89,11 +89,11 @@ def _paid_check(moment: Moment) -> Fix | None:
 
 
 def _lease(moment: Moment) -> Fix | None:
-    for name in SUBSCRIBERS:
+    for name, subscriber in SUBSCRIBERS.items():
         expiry = moment.latest(facts.LeaseExpired, holder=worker_name(name))
         effects = subscribers.effects(moment, name)
         if expiry and effects and effects[0].number > expiry.number:
-            return Fix("the lease", "the expired lease brought the job back", effects)
+            return Fix("the lease", f"the expired lease brought the {subscriber.effect} job back", effects)
     return None
 
 

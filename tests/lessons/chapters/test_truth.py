@@ -11,6 +11,7 @@ from lessons.authoring import params
 from lessons.authoring.diagram import Rect, Text
 from lessons.authoring.scenario import Run
 from lessons.catalog import contents
+from lessons.simulation import facts
 from tests.lessons.chapters.random_runs import random_run
 from tests.lessons.chapters.run_claims import CLAIMS, judge
 from webapp.stage.svg import LAYOUTS, render_picture
@@ -36,6 +37,7 @@ EXAMPLES = {
     "redelivery/short-lease?work=1s": "takes 1 s to prepare",
     "redelivery/short-lease?lease=1s&work=1h&heartbeat=1s": "hasn't been sent",
     "outbox/fix-it?code=enqueue.outbox&crash=none": "got 2 receipts for order 1001",
+    "recap?address=bad&process=warehouse&crash=before-pick-items": "brought the parcel job back",
     "recap/any-process?outage=card&crash=before-begin": "clicked Pay 4 times",
 }
 """Runs that random settings seldom reach, and something that each must say."""
@@ -113,6 +115,26 @@ def test_an_unusual_run_describes_itself(address, phrase):
 
     check_sentences(run)
     assert phrase in " ".join([*map(run.caption, run.stops), run.outcome().summary])
+
+
+@pytest.mark.parametrize(
+    "address",
+    [
+        "dead-letters/poison?queue=hardened",
+        "redelivery/short-lease?lease=20s&work=1h&queue=hardened",
+        f"{BY_HAND}?queue=hardened&max_attempts=1&ops=enqueue+claim.A+wait.30s",
+    ],
+)
+def test_a_job_with_no_attempts_left_is_not_drawn_as_ready(address):
+    run = play(address)
+    expiry = run.end.latest(facts.LeaseExpired, was_last=True)
+    death = run.end.latest(facts.DeadLettered)
+
+    def notes(number):
+        return [card.note for box in run.scenario.diagram(run.at(number)).boxes for card in box.cards]
+
+    used_up = [number for number in range(1, run.last + 1) if "no retries" in notes(number)]
+    assert used_up == list(range(expiry.number - 1, death.number))
 
 
 @pytest.mark.parametrize("scenario", contents.scenarios(), ids=lambda scenario: scenario.slug)
