@@ -3,6 +3,7 @@
 import io
 import unicodedata
 import zipfile
+from base64 import b64decode
 
 import pytest
 from bs4 import BeautifulSoup
@@ -411,3 +412,13 @@ def test_teach_tells_apart_uploaded_lectures_with_one_title(author):
         upload(author, {"slides.md": f"# Systems\n{name}\n\n## One"})
 
     assert {label.text for label in select(author.get("/teach"), ".rooms bdi")} == {"Acks", "Retries"}
+
+
+def test_the_students_file_has_only_the_images_that_were_shown(app, author):
+    room_id = start(author, upload(author, DECK))
+    student = join(app, room_id)
+    move(author, room_id, command="next")
+
+    images = select(student.get(f"/class/{room_id}/class.html"), "img[data-image]")
+
+    assert [b64decode(image["src"].partition(",")[2]) for image in images] == [RED]

@@ -1,5 +1,7 @@
 """What students keep of a class: its file, its handout and the links on its closing screen."""
 
+from itertools import groupby
+
 import pytest
 
 from tests.markup import parse_html
@@ -173,3 +175,27 @@ def test_only_those_who_joined_can_download_and_only_for_a_day(classroom, app, c
     assert "Welcome, everyone" in download(classroom, student)
     clock.now += 1
     assert student.get(url).status_code == 404
+
+
+def test_a_crash_vote_has_the_crash_that_the_class_chose_and_then_the_answer(app, open_class):
+    with app.test_request_context():
+        text = plan_library.read_text("30-minutes")
+    classroom = open_class(text)
+    items = classroom.room.plan.items
+    index, question = next(
+        (i, item.question) for i, item in enumerate(items) if item.question and item.question.listing
+    )
+    wrong = next(run.letter for run in reversed(question.crash_runs) if run.letter not in question.correct_letters)
+    jump(classroom, index)
+    classroom.advance_to("voting")
+    classroom.vote(classroom.join(), wrong)
+    classroom.advance_to("showing")
+    assert screens_of(classroom) == [("voting", index, 0, None)]
+
+    while classroom.room.state.item == index:
+        classroom.press()
+
+    parts = [(phase, crash) for phase, item, _, crash in screens_of(classroom) if item == index]
+    expected = [("voting", None), ("showing", wrong), ("results", wrong), ("showing", question.best_run.letter)]
+    assert [part for part, _ in groupby(parts)] == expected
+    assert f"Crash {wrong}" in classroom.page("class.html")
