@@ -49,9 +49,12 @@ export function revealNewestLogRows() {
 }
 
 function takeOver() {
+  // On a slow connection, the reader may have scrolled up already. A reversed column measures that from its end.
+  const offsets = Array.from(document.querySelectorAll(".panel-log"), (log) => ({ log, offset: log.scrollTop }));
   document.documentElement.classList.add("follows-logs");
   new MutationObserver(findLogs).observe(document.body, { childList: true, subtree: true });
   findLogs();
+  for (const { log, offset } of offsets) log.scrollTop += offset;
 }
 
 // Chromium restores a reloaded page's position until just after `load`, and scrolling a log before then makes it miss.
