@@ -204,3 +204,16 @@ def test_a_stage_without_a_chapters_text_has_no_switch(open_page, url):
 
     expect(page.get_by_test_id("stage")).to_be_visible()
     expect(page.get_by_test_id("show-log")).to_have_count(0)
+
+
+def test_a_double_click_presses_nothing_that_takes_the_switchs_place(open_page):
+    page = open_page("/retries?step=last&skip=1")
+    page.evaluate("document.fonts.ready")
+
+    for name in ("log", "diagram"):
+        switch(page, name).dblclick()
+
+        wait_for_stage(page)
+        expect(switch(page, name)).to_be_checked()
+        expect(page.get_by_test_id("position")).to_have_text("Step 28 of 28")
+        assert page.evaluate("getSelection().toString()") == ""
