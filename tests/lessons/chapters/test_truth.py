@@ -133,7 +133,7 @@ def test_a_job_with_no_attempts_left_is_not_drawn_as_ready(address):
     def notes(number):
         return [card.note for box in run.scenario.diagram(run.at(number)).boxes for card in box.cards]
 
-    used_up = [number for number in range(1, run.last + 1) if "no retries" in notes(number)]
+    used_up = [number for number in range(1, run.last + 1) if "exhausted" in notes(number)]
     assert used_up == list(range(expiry.number - 1, death.number))
 
 
