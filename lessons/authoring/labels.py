@@ -7,6 +7,8 @@ from lessons.authoring.diagram import Rect, Text
 CHARACTER_WIDTH = 7.5
 TEXT_HEIGHT = 11
 GAP = 2
+WORD_GAP = 4
+"""More room between two labels, so that "400" and "57" don't read as one number."""
 
 
 def bounds(label: Text) -> Rect:
@@ -27,7 +29,7 @@ def place(labels: Iterable[Sequence[Text]], obstacles: Iterable[Rect] = ()) -> l
         for label in positions:
             area = bounds(label)
             if not any(_overlap(area, other) for other in taken):
-                taken.append(area)
+                taken.append(area._replace(x=area.x - WORD_GAP, width=area.width + 2 * WORD_GAP))
                 placed.append(label)
                 break
     return placed

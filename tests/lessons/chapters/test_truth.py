@@ -9,6 +9,7 @@ import pytest
 
 from lessons.authoring import params
 from lessons.authoring.diagram import Rect, Text
+from lessons.authoring.labels import place
 from lessons.authoring.scenario import Run
 from lessons.catalog import contents
 from lessons.simulation import facts
@@ -174,3 +175,9 @@ def test_a_crowded_chart_keeps_its_labels_clear_and_names_the_limit(address):
     check_charts(run, [run.last])
     for shapes in draw_figures(run, run.last):
         assert any(isinstance(shape, Text) and f"limit {run.params.limit}/s" in shape.text for shape in shapes)
+
+
+def test_neighboring_counts_do_not_read_as_one_number():
+    labels = [Text(0, 20, "400", anchor="middle", bold=True), Text(24, 20, "57", anchor="middle", bold=True)]
+
+    assert place([label] for label in labels) == labels[:1]
