@@ -73,6 +73,7 @@ def test_every_imported_package_is_declared():
     declared = {re.match(r"[\w-]+", requirement)[0].replace("-", "_") for requirement in requirements}
     paths = [*ROOT.glob("lessons/**/*.py"), *ROOT.glob("webapp/**/*.py")]
     imported = {name for path in paths if NPM not in path.parents for name in imported_packages(path)}
+    imported = {"pillow" if name == "PIL" else name for name in imported}
 
     # Only the type checker imports typing_extensions.
     assert imported - declared - sys.stdlib_module_names == {"lessons", "webapp", "typing_extensions"}
