@@ -20,6 +20,7 @@ nav:
       - Install: install.md
       - Learner's guide: learning.md
       - Teaching a class: teaching.md
+      - Lesson plans: plans.md
       - Publishing: publishing.md
       - Build it: build-it.md
       - Playground: playground.md # extras

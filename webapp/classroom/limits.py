@@ -1,4 +1,4 @@
-"""The limits on a plan. The editor's help and docs/teaching.md state them."""
+"""The limits on a plan. The editor's help and docs/plans.md state them."""
 
 MAX_CHARACTERS = 300_000
 MAX_SLIDES = 500  # Not counting the opening screen.
