@@ -37,12 +37,24 @@ export function keepFitted(element, smallestPercent = 40) {
     return 0;
   }
 
+  /** Tell the style sheet each image's shape, and how wide it is on this screen before it grows or shrinks. */
+  function measure(images) {
+    for (const image of images) image.style.removeProperty("--image-ratio");
+    shrink("", 100);
+    for (const image of images) {
+      if (!image.naturalHeight) continue;
+      const width = Math.max(image.naturalWidth, image.width); // An SVG without a size fills the room that it's given.
+      image.style.setProperty("--image-width", `${(width * innerHeight) / SLIDE_HEIGHT_PX}px`);
+      image.style.setProperty("--image-ratio", image.naturalWidth / image.naturalHeight);
+    }
+  }
+
   function fitSlide() {
     const images = element.querySelectorAll("#class-screen > .slide-text img");
     const firstPercent = images.length ? LARGEST_IMAGE_PERCENT : 100;
     const tryLayout = ([layout, lastPercent]) => shrink(layout, lastPercent, layout ? 100 : firstPercent);
     const fitInOrder = () => LAYOUTS.some(tryLayout) || shrink("wrapped", SCROLLING_PERCENT);
-    element.style.setProperty("--screen-scale", innerHeight / SLIDE_HEIGHT_PX);
+    if (images.length) measure(images);
     fitInOrder();
     if (images.length !== 1 || element.style.fontSize === "100%") return;
 
@@ -50,6 +62,7 @@ export function keepFitted(element, smallestPercent = 40) {
     const { width, height } = images[0].getBoundingClientRect();
     if (height < innerHeight * FIGURE_SHARE || images[0].closest("table")) return;
     const fitsBeside = shrink("beside", parseFloat(element.style.fontSize), firstPercent);
+    element.style.setProperty("--text-height", `${images[0].closest(".slide-text").clientHeight}px`);
     if (!fitsBeside || images[0].getBoundingClientRect().width <= width) fitInOrder();
   }
 
