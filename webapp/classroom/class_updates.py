@@ -7,7 +7,7 @@ from markupsafe import Markup
 from werkzeug.exceptions import Conflict, Forbidden
 
 from webapp.classroom import auth, plan_changes, plan_images, service
-from webapp.classroom.item_matching import match_items
+from webapp.classroom.item_matching import is_correction, match_items
 from webapp.classroom.models import Plan
 from webapp.classroom.repository import images, item_results, rooms, saved_plans, shown_screens
 from webapp.classroom.repository.rooms import Room
@@ -65,6 +65,11 @@ def update_class(room_id: str, saved: SavedPlan, plan: Plan, accepted_losses: Co
     if not auth.may_control(earlier):
         raise Forbidden("Only the instructor of this class can update it. Continue the class on this computer first.")
     matches = match_items(earlier.plan.items, plan.items)  # This is the slow part, so votes don't wait for it.
+    replaced_keys = [
+        earlier.plan.key_of(before)
+        for before, after in matches.items()
+        if not is_correction(earlier.plan.items[before], plan.items[after])
+    ]
     image_ids = plan_images.find_for_text(saved.text, saved.id)
     with get_database().transaction(write=True) as connection:
         room = rooms.find_to_change(connection, room_id, service.now())
@@ -82,6 +87,7 @@ def update_class(room_id: str, saved: SavedPlan, plan: Plan, accepted_losses: Co
         item_results.keep_statuses(connection, room.id, {key: change.new_keys[key] for key in change.same_work})
         item_results.keep_times(connection, room.id, change.new_keys)
         rooms.save_plan(connection, room.id, change.plan, change.state, saved.id)
+        shown_screens.forget(connection, room.id, replaced_keys)
         shown_screens.record(connection, room.id, change.plan, change.state)
         images.set_for_room(connection, room.id, image_ids)
     service.get_broadcaster().publish(room.id, room.version + 1)

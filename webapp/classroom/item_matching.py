@@ -69,6 +69,16 @@ def is_same_question(old: PlanItem, new: PlanItem) -> bool:
     return not (before and after) or _similarity(_trigrams(before), _trigrams(after)) >= MIN_SIMILARITY
 
 
+def is_correction(old: PlanItem, new: PlanItem) -> bool:
+    """Return whether a class that saw one item has, in effect, seen the other: the same run, or much the same text."""
+    if old.question or new.question:
+        return is_same_question(old, new)
+    if old.url or new.url:
+        return old.url == new.url
+    before, after = (_trigrams(f"{item.title} {item.html}") for item in (old, new))
+    return _similarity(before, after) >= MIN_SIMILARITY
+
+
 def _shares_only_question(old: PlanItem, new: PlanItem) -> bool:
     """Return whether a question's slide has another title, and neither a run nor any text to recognize it by."""
     if not old.question or old.url or (_text_beside_question(old) and _text_beside_question(new)):

@@ -5,6 +5,7 @@ from itertools import groupby
 import pytest
 
 from tests.markup import parse_html
+from tests.webapp.classroom.test_class_updates import EditedClass
 from webapp.classroom import lesson_plans, offline_plan, plan_library, presentation, service
 from webapp.classroom.repository.rooms import DAY_S
 from webapp.offline import serving
@@ -175,6 +176,37 @@ def test_only_those_who_joined_can_download_and_only_for_a_day(classroom, app, c
     assert "Welcome, everyone" in download(classroom, student)
     clock.now += 1
     assert student.get(url).status_code == 404
+
+
+@pytest.mark.usefixtures("each_database")
+def test_the_code_leads_back_to_an_ended_class_only_for_those_who_joined(classroom, app):
+    student = classroom.join()
+    end(classroom)
+    form = {"code": classroom.room.code}
+
+    assert parse_html(student.post("/join", data=form, follow_redirects=True).text).select("#take-away")
+    assert app.test_client().post("/join", data=form).status_code == 404
+
+
+@pytest.mark.usefixtures("each_database", "clock")
+def test_an_update_corrects_what_was_shown_but_does_not_replace_it(app):
+    service.install(app)
+    run = "## A run\n<!-- /redelivery -->"
+    classroom = EditedClass(app, "## Hello\nA queue holds jbos.", "## Solution\nTry it first.", run, "## Bye\nGo home.")
+    classroom.advance_to("wrap_up")
+    slides = ("## Hello\nA queue holds jobs.", "## Solution\nUse a unique key.", run.replace("redelivery", "outbox"))
+
+    assert classroom.update(*slides, "## Bye\nGo home.").status_code == 200
+
+    for html in (classroom.page("class.html"), classroom.page("handout")):
+        assert [text in html for text in ("holds jobs", "Go home", "unique key", "A run<")] == [
+            True,
+            True,
+            False,
+            False,
+        ]
+    jump(classroom, 1)
+    assert "unique key" in classroom.page("class.html")
 
 
 def test_a_crash_vote_has_the_crash_that_the_class_chose_and_then_the_answer(app, open_class):

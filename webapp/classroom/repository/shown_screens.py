@@ -1,6 +1,7 @@
 """The record of which screens a class has shown, by their items' keys."""
 
 from collections import defaultdict
+from collections.abc import Iterable
 from typing import NamedTuple
 
 from webapp.classroom.flow import State
@@ -24,6 +25,12 @@ def record(connection: Connection, room_id: str, plan: Plan, state: State) -> No
             " ON CONFLICT DO NOTHING",
             (room_id, plan.key_of(state.item), state.phase, state.step, state.poll.crash or ""),
         )
+
+
+def forget(connection: Connection, room_id: str, keys: Iterable[int]) -> None:
+    """Record that the items with these keys haven't been shown."""
+    for key in keys:
+        connection.execute("DELETE FROM shown_screens WHERE room_id = ? AND item = ?", (room_id, key))
 
 
 def find(connection: Connection, room_id: str) -> dict[int, set[Screen]]:

@@ -40,7 +40,7 @@ def join_by_code() -> Response:
     validate_form("code")
     require_cookies("enter the code again", url_for(".enter_code"))
     code = request.form.get("code", "")
-    room = service.find_room_by_code(code)
+    room = service.find_room_by_code(code, auth.read_identity(auth.STUDENT_COOKIE))
     if room is None:
         message = f'No open class has the code "{params.truncate(code)}". Either it is mistyped, or the class has ended'
         problem = params.FieldError("code", code, message, "the code on the projector")
