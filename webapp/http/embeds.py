@@ -1,6 +1,11 @@
 """Which requests are for an embed, so that their errors can be shown in the frame."""
 
+import re
+
 from flask import Blueprint, Flask, current_app, request
+
+# This reads the raw query, which may be too malformed to parse. A common mistake is a second "?" for an "&".
+_EMBED_FIELD = re.compile(rb"(?:^|[&?])view=embed(?:$|[&?])")
 
 
 def register(app: Flask, *blueprints: Blueprint) -> None:
@@ -14,4 +19,4 @@ def is_requested() -> bool:
         return False
     if request.endpoint and request.blueprint not in current_app.extensions["embed_blueprints"]:
         return False
-    return b"view=embed" in request.query_string.split(b"&")  # The query may be too malformed to parse.
+    return bool(_EMBED_FIELD.search(request.query_string))

@@ -27,6 +27,8 @@ def test_tab_none_leaves_the_log_out_of_an_embed_its_steps_and_its_stream(client
     [
         ("/redelivery?view=embed&step=99", 404, 'no step "99"'),
         ("/redelivery/short-lease?view=embed&lease=soon", 400, "lease"),
+        ("/redelivery?crash=before-ack?view=embed", 400, "before-ack?view=embed"),
+        ("/redelivery?view=embed?step=3", 400, "embed?step=3"),
         ("/redelivery?view=embed&tab=nothing", 400, "tab"),
         ("/redelivery/compare?a.lease=soon&view=embed", 400, "a.lease"),
         ("/redelivery/nothing?view=embed", 404, 'no scenario called "nothing"'),
