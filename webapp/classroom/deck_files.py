@@ -64,6 +64,8 @@ def read_text(file: IO[bytes]) -> str:
 def read_plan_file(path: str | Path) -> str:
     """Return the text of a plan on disk. Raises OSError, and ValueError with a message that names the file."""
     with Path(path).open("rb") as file:
+        if file.seekable() and is_zip(file):
+            raise ValueError(f"{path} is a zip. Unpack it, and name the Markdown file in it")
         try:
             return read_text(file)
         except DeckFileError as error:

@@ -2,6 +2,7 @@
 
 import argparse
 import tempfile
+from os.path import isdir, isfile
 from pathlib import Path
 
 from webapp.cli.arguments import CommandError, Subparsers
@@ -60,8 +61,6 @@ def _export(args: argparse.Namespace) -> int:
 
 
 def _is_plan_file(source: str) -> bool:
-    from os.path import isfile
-
     from webapp.classroom.deck_files import MARKDOWN_SUFFIXES
 
     return isfile(source) or ("://" not in source and source.lower().endswith(MARKDOWN_SUFFIXES))
@@ -83,10 +82,14 @@ def _export_run(source: str, site: str) -> tuple[str, str]:
         address = Address.parse(source)
     except ValueError:
         raise CommandError(f'"{source}" is not an address. Write one such as "/redelivery?crash=before-ack"') from None
-    # An address from a browser may start with its server's path prefix.
+    # What comes before the chapter may be a host, a server's path prefix, or the folder that Git Bash puts before "/".
     parts = address.slug.split("/")
-    slugs = {chapter.slug for chapter in contents.pages()}
-    start = next((index for index, part in enumerate(parts) if part in slugs), 0) if "://" in source else 0
+    slugs = [chapter.slug for chapter in contents.pages() if chapter.scenarios]
+    start = next((index for index, part in enumerate(parts) if part in slugs), None)
+    if start is None and isdir(source):
+        raise CommandError(f"{source} is a folder. Name the plan's Markdown file.")
+    if start is None or "real" in parts[:start]:  # A real queue's recording has a chapter's name in its address too.
+        raise CommandError(f'"{source}" is not the address of a chapter\'s run. The chapters are: {", ".join(slugs)}.')
     view = run_file.find_view("/".join(parts[start:]), MultiDict(address.fields))
     return run_file.find_title(view), run_file.render_run_file(view, site)
 

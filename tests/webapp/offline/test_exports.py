@@ -2,6 +2,7 @@
 
 import gzip
 import re
+import zipfile
 
 import pytest
 
@@ -147,8 +148,10 @@ def test_the_command_includes_the_notes_and_their_images_only_on_request(folder)
         (["missing.md"], "missing.md can't be read"),
         (["workshop"], "90-minutes"),
         (["/redelivery?crash=never"], "crash must be"),
-        (["/nowhere"], "no page called"),
-        (["/glossary"], "no page called"),
+        (["/nowhere"], "The chapters are"),
+        (["/playground"], "not the address of a chapter's run"),
+        (["https://lab.example.org/real/celery/redelivery"], "not the address of a chapter's run"),
+        (["./"], "is a folder"),
         (["http://[/redelivery"], "not an address"),
         (["/redelivery", "--notes"], "only for a plan"),
         (["/redelivery", "--site", "lab.example.org"], "site must be"),
@@ -165,6 +168,14 @@ def test_the_command_explains_a_mistake(folder, capsys, arguments, message):
 
 
 @pytest.mark.integration
+def test_the_command_says_what_to_do_with_a_zip(folder, capsys):
+    with zipfile.ZipFile(folder / "plan.zip", "w") as archive:
+        archive.write(folder / "plan.md", "plan.md")
+    assert main(["export", "plan.zip"]) == 2
+    assert "plan.zip is a zip. Unpack it" in capsys.readouterr().err
+
+
+@pytest.mark.integration
 def test_the_command_replaces_only_a_file_that_it_is_told_to(folder):
     (folder / "week-7.html").write_text("mine")
     assert main(["export", "plan.md"]) == 2
@@ -172,7 +183,15 @@ def test_the_command_replaces_only_a_file_that_it_is_told_to(folder):
 
 
 @pytest.mark.integration
-@pytest.mark.parametrize("source", ["https://lab.example.org/lab/redelivery?utm_source=x#on-stage", "redelivery"])
+@pytest.mark.parametrize(
+    "source",
+    [
+        "https://lab.example.org/lab/redelivery?utm_source=x#on-stage",
+        "localhost:8000/redelivery",
+        "C:/Program Files/Git/redelivery?crash=before-ack",
+        "redelivery",
+    ],
+)
 def test_the_command_takes_a_copied_address_or_a_ready_made_plan(folder, source):
     assert main(["export", source, "-o", "out.html"]) == 0
     assert "Worker A" in (folder / "out.html").read_text()
