@@ -18,12 +18,13 @@ TAG = (
     r"<(?P<closing>/)?(?P<name>[A-Za-z][\w.:-]*+)(?=\s|/?>)"
     rf"(?P<attributes>(?:\s*+{ATTRIBUTE.pattern}){{0,50}}+)\s*+(?P<empty>/)?>"
 )
-CLASS_LIST = r"\{\.[A-Za-z][^{}<\n]{0,200}+\}"  # As in Slidev and Pandoc: [text]{.red} or # Title {.small}
+# As in Slidev and Pandoc: [text]{.red} or # Title {.small}. A path such as {.items[0]} is text.
+CLASS_LIST = r"\{\.[A-Za-z][\w:/%!.-]{0,200}+(?:(?<=-)\[[^][{}<\n]{0,50}+\])?(?:[ #.][^{}<\n]{0,200}+)?\}"
 TOKEN = re.compile(
     r"(?P<code>\\.|``.*?``|`[^`\n]*`)|(?P<end>\n)|(?P<comment><!--)"
     rf"|(?P<math>{MATH}|\$\$)|(?P<tag>{TAG})|(?P<mistyped><![–—]|<!-[^-]|(?i:<aside\b))"
     rf"|(?P<span>(?<!!)\[(?=[^][\n]{{0,500}}+\](?P<span_classes>{CLASS_LIST})))|(?P<classes>(?<!\{{){CLASS_LIST})"
-    r"|(?P<remark_class>(?<![\w.)\]])(?:\.[A-Za-z][\w-]*+){1,9}\[)|(?P<bracket>[][])"
+    r"|(?P<remark_class>(?<![\w.)\]{])(?:\.[A-Za-z][\w-]*+){1,9}\[)|(?P<bracket>[][])"
     r"|(?<=\])\((?P<image_path>(?:[^()<>\n\"]|\([^()<>\n\"]{0,30}\)){1,300}\.(?i:png|jpe?g|gif|webp|svg))"
     r"(?: +(?:\"[^\"<\n]{0,200}\"|=[\d%]*x[\d%]*))?\)(?:\{[^{}\n]{0,200}\})?"
 )
@@ -35,7 +36,8 @@ HIDING_STYLE = re.compile(r"display\s*:\s*none|visibility\s*:\s*hidden", re.IGNO
 STYLE_SHEET = re.compile(r"<style\b[^<>]*>([^<]*)|^_?style: *[|>].*((?:\n++[ \t].*)*+)", re.IGNORECASE | re.MULTILINE)
 # Comments, imports, and the rules that apply only to some media.
 CSS_EXTRAS = re.compile(r"/\*.*?(?:\*/|\Z)|@import[^\n]*|@media[^{}@]*+\{(?:[^{}]*+\{[^{}]*+\})*+", re.DOTALL)
-CLASS_SELECTOR = re.compile(r"(?:(?:section|\.reveal|\.slides|\.slidev-layout)\s+)*\w*\.([\w-]+)")
+SELECTOR = re.compile(r"(?:(?:section|\.reveal|\.slides|\.slidev-layout)[\s>]+)*\w*([.#][\w-]+)")
+ALWAYS_HIDDEN = frozenset({".hidden"})
 VOID_ELEMENTS = {"img", "br", "hr", "input", "source", "embed", "link", "meta"}
 # What is inside these isn't text for a slide.
 OPAQUE_ELEMENTS = {"style", "script", "svg", "iframe", "video", "audio", "object", "canvas", "button", "textarea"}
@@ -63,15 +65,16 @@ class Markup:
     mistakes: list[tuple[int, str]] = field(default_factory=list)
 
 
-def is_hidden(attributes: str, hidden_classes: frozenset[str] = frozenset({"hidden"})) -> bool:
-    """Return whether the attributes of a tag hide its element."""
+def is_hidden(attributes: str, hidden_selectors: frozenset[str] = ALWAYS_HIDDEN) -> bool:
+    """Return whether the attributes of a tag hide its element. A selector is a ".class" or an "#id"."""
     values = _parse_attributes(attributes)
     return (
         "hidden" in values
         or values.get("data-visibility") == "hidden"
         or "false" in (values.get("v-if"), values.get("v-show"))
         or bool(HIDING_STYLE.search(values.get("style", "")))
-        or not hidden_classes.isdisjoint(values.get("class", "").split())
+        or any(f".{name}" in hidden_selectors for name in values.get("class", "").split())
+        or f"#{values.get('id', '')}" in hidden_selectors
     )
 
 
@@ -98,12 +101,15 @@ class MarkupReader:
         self._prose = "".join(f"{' ' * len(line.text) if line.is_code else line.text}\n" for line in lines)
         self._starts = [0, *accumulate(len(line.text) + 1 for line in lines)]
         self._closed_names = set(re.findall(r"</([\w.:-]+)\s*>", self._prose))
-        self.hidden_classes = frozenset({"hidden", *_list_hidden_classes(self._prose)})
+        self.hidden_selectors = ALWAYS_HIDDEN.union(_list_hidden_selectors(self._prose))
         self._unclosed: set[str] = set()  # Looking for each one's end again would take quadratic time.
         self._brackets: list[bool] = []  # For each open "[", whether it began a class.
 
     def start_slide(self) -> None:
         self._brackets.clear()
+
+    def hides_any(self, classes: list[str]) -> bool:
+        return any(f".{name}" in self.hidden_selectors for name in classes)
 
     def read(self, index: int) -> Markup:
         """Read the line at an index, which must not be code."""
@@ -135,6 +141,8 @@ class MarkupReader:
         if token["span"] and self._is_deck and (end := self._read_private_span(token, number, markup)):
             return "", end
         if token["classes"] and self._is_deck:
+            if self._is_private_list(token[0]):
+                markup.mistakes.append((number, "may hide the text before it. Put that text in <span hidden></span>"))
             markup.left_out.append((number, "has a style, which has no effect"))
             return "", token.end()
         if token["math"]:
@@ -164,26 +172,30 @@ class MarkupReader:
     def _read_private_class(self, token: re.Match[str], number: int, markup: Markup) -> int:
         """Return the position after `.notes[text]` or `.hidden[text]`, or 0 for any other class."""
         classes = token[0].strip(".[").split(".")
-        if "notes" not in classes and self.hidden_classes.isdisjoint(classes):
+        if "notes" not in classes and not self.hides_any(classes):
             return 0
         end = self._find_end("[", BRACKET_ENDS, token.end())
         return self._hide(token, end, "]", number, markup, is_note="notes" in classes)
 
     def _read_private_span(self, token: re.Match[str], number: int, markup: Markup) -> int:
         """Return the position after `[text]{.notes}` or `[text]{.hidden}`, or 0 for any other class."""
-        classes = re.findall(r"\.([\w-]+)", token["span_classes"])
-        if "notes" not in classes and self.hidden_classes.isdisjoint(classes):
+        if not self._is_private_list(token["span_classes"]):
             return 0
         end = BRACKET_ENDS.search(self._prose, token.end())
-        self._hide(token, end, "]", number, markup, is_note="notes" in classes)
+        self._hide(token, end, "]", number, markup, is_note=".notes" in _list_selectors(token["span_classes"]))
         return token.end("span_classes")
+
+    def _is_private_list(self, class_list: str) -> bool:
+        selectors = _list_selectors(class_list)
+        is_note = ".notes" in selectors
+        return is_note or not self.hidden_selectors.isdisjoint(selectors) or bool(HIDING_STYLE.search(class_list))
 
     def _read_tag(self, tag: re.Match[str], number: int, markup: Markup) -> tuple[str, int]:
         name = tag["name"].lower()
         attributes = _parse_attributes(tag["attributes"])
         classes = attributes.get("class", "").split()
         is_note = _is_note(tag)
-        if is_note or is_hidden(tag["attributes"], self.hidden_classes):
+        if is_note or is_hidden(tag["attributes"], self.hidden_selectors):
             if tag["closing"]:
                 return "", tag.end()
             return "", self._hide(tag, self._find_closing_tag(tag), f"</{tag['name'][:40]}>", number, markup, is_note)
@@ -275,7 +287,11 @@ def _is_note(tag: re.Match[str]) -> bool:
 
 
 def _parse_attributes(text: str) -> dict[str, str]:
-    return {name.lower(): unescape(value.strip("\"'“”‘’")) for name, value in ATTRIBUTE.findall(text)}
+    return {name.lower(): unescape(_unquote(value)) for name, value in ATTRIBUTE.findall(text)}
+
+
+def _unquote(value: str) -> str:
+    return value[1:-1] if value.startswith(('"', "'")) else value.strip("“”‘’")
 
 
 def _write_tag(name: str, attributes: dict[str, str], is_closing: bool) -> str:
@@ -289,11 +305,15 @@ def _write_tag(name: str, attributes: dict[str, str], is_closing: bool) -> str:
     return f"<{name}" + "".join(f' {key}="{escape(" ".join(attributes[key].split()))}"' for key in kept) + ">"
 
 
-def _list_hidden_classes(text: str) -> list[str]:
-    """Return the classes that a rule such as `.answer { display: none }` hides."""
+def _list_selectors(class_list: str) -> list[str]:
+    return re.findall(r"[.#][\w-]+", class_list)
+
+
+def _list_hidden_selectors(text: str) -> list[str]:
+    """Return the classes and IDs that a rule such as `.answer { display: none }` hides."""
     sheets = (CSS_EXTRAS.sub("", element or setting) for element, setting in STYLE_SHEET.findall(text))
     rules = (rule.partition("{") for sheet in sheets for rule in sheet.split("}"))
     selectors = (
         part.strip() for selector, _, body in rules if HIDING_STYLE.search(body) for part in selector.split(",")
     )
-    return [match[1] for selector in selectors if (match := CLASS_SELECTOR.fullmatch(selector))]
+    return [match[1] for selector in selectors if (match := SELECTOR.fullmatch(selector))]

@@ -10,8 +10,8 @@ from itertools import takewhile
 from webapp.classroom.plan_lines import FENCE, Line
 
 # remark needs no space after the colon, and it's easily forgotten in the other tools.
-UNSPACED_NAME = r"_?(?:class|name|layout|template|count|exclude|hide|disabled|marp|background-\w+)"
-SETTING = re.compile(rf"(?!(?i:notes?):)(?={UNSPACED_NAME}:|[\w-]++:(?!\S))([A-Za-z_][\w-]*):\s*(.*)")
+UNSPACED = r"_?(?:(?:class|background-\w+):|(?:name|layout|template|count|exclude|hide|disabled|marp):\S++\s*(?:#|$))"
+SETTING = re.compile(rf"(?!(?i:notes?):)(?={UNSPACED}|[\w-]++:(?!\S))([A-Za-z_][\w-]*):\s*(.*)")
 DASHES = re.compile(r"-{3,4}\s*")
 ANY_DASHES = re.compile(r" {0,3}-{3,}\s*|--\s*")
 HIDING_NAMES = {"hide", "hidden", "disabled", "exclude"}

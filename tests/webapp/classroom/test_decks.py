@@ -137,6 +137,9 @@ def test_remarks_notes_end_at_its_pause():
         'Text <span title="a > b" style="color: red; DISPLAY : none">PRIVATE</span>',
         '<p v-show="false">PRIVATE</p>',
         "<p style=“display: none”>PRIVATE</p>",
+        '<style>#answer { display: none }</style>\n<p id="answer">PRIVATE</p>',
+        '<style>section > p#a { display: none }</style>\n\nPRIVATE\n<!-- .element: id="a" -->',
+        '<style>.answer { display: none }</style>\n\nPRIVATE\n<!-- .element: class="answer" -->',
         '<img hidden src="PRIVATE.png">',
         '<style>.answer { display: none }</style>\n<p class="answer">PRIVATE</p>',
         'PRIVATE\n<!-- .element: style="display:none" -->',
@@ -171,6 +174,11 @@ def test_yaml_that_is_an_example_is_shown_and_a_note_can_start_with_background()
 
 def test_a_note_below_a_setting_in_one_comment_is_kept():
     assert "Ask why." in slide("# Acks\n<!--\n_class: lead\n\nAsk why.\n-->").notes
+
+
+@pytest.mark.parametrize("text", ["[A](/a){.hidden}", "![A](a.png) {.notes}", "A {.b style='display: none'}"])
+def test_a_class_list_that_hides_text_without_a_clear_start_stops_the_deck(text):
+    assert "may hide the text" in mistakes(DECK + text)[0]
 
 
 def test_marps_heading_divider_is_listed():
@@ -238,6 +246,10 @@ def test_a_run_on_the_first_slide_gets_an_opening_screen_before_it():
         ("`a\nb` <!-- Hi --> `c`", "<p><code>a b</code>  <code>c</code></p>"),
         ('![A](a (1).png "B") ![C](c.png =30x)', '<p><img src="a%20(1).png" alt="A"> <img src="c.png" alt="C"></p>'),
         ("<style>@media print { .a {} .b { display: none } }</style><b class=b>A</b>", "<p><b>A</b></p>"),
+        ("Get {.items[0].name} [A]{.w-[9px] .b}", "<p>Get {.items[0].name} A</p>"),
+        ('<img src="a.png" alt="A “queue”">', '<p><img src="a.png" alt="A “queue”"></p>'),
+        ("count:3 jobs wait", "<p>count:3 jobs wait</p>"),
+        ('<style>#a { display: none }</style><b class="a" id="b">A</b>', "<p><b>A</b></p>"),
         ("- [x] Done", "<ul>\n<li>[x] Done</li>\n</ul>"),
         ("- [x] `a ? b` and /?c=d", "<ul>\n<li>[x] <code>a ? b</code> and /?c=d</li>\n</ul>"),
     ],
