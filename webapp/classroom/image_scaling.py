@@ -1,10 +1,14 @@
 """Recognize an image by its content, and scale it to a screen."""
 
+import base64
 import io
 import math
+import re
 import threading
 from collections.abc import Callable
+from html import unescape
 from typing import TypeVar
+from urllib.parse import unquote
 from xml.etree import ElementTree
 
 import gevent
@@ -27,6 +31,10 @@ TARGET_BYTES = 600_000
 ANIMATION_PIXELS = 960
 SMALL_ANIMATION_BYTES = 1_500_000
 MAX_FRAMES = 100  # A longer animation skips frames, and keeps its speed.
+
+SVG_IMAGE_TAG = re.compile(rb"<(?:\w+:)?image\s[^<>]*+>")
+SVG_IMAGE_DATA = re.compile(rb"data:im(?:age|g)/\w+;base64,([^\"']*+)")
+DRAWIO_SOURCE = re.compile(rb'\scontent="&lt;mxfile[^"<]*+"')  # A second copy of the drawing, for editing it.
 
 T = TypeVar("T")
 
@@ -70,7 +78,11 @@ def run_in_thread(work: Callable[[], T]) -> T:
 def _try_scaling(original: bytes) -> ScaledImage | ValueError:
     """Return an error instead of raising it, because gevent prints any exception that ends a thread's task."""
     if _is_svg(original):
-        return ScaledImage(SVG_TYPE, original)
+        return ScaledImage(SVG_TYPE, original if len(original) <= SMALL_BYTES else _scale_svg(original))
+    return _try_scaling_pixels(original)
+
+
+def _try_scaling_pixels(original: bytes) -> ScaledImage | ValueError:
     try:
         with Image.open(io.BytesIO(original), formats=PILLOW_FORMATS) as image:
             return _scale_pixels(image, original)
@@ -88,6 +100,26 @@ def _is_svg(data: bytes) -> bool:
     except (ElementTree.ParseError, LookupError, ValueError):  # The last two are for an unknown encoding.
         return False
     return bool(root.tag == SVG_TAG)
+
+
+def _scale_svg(original: bytes) -> bytes:
+    """Return a drawing with the large pictures in it scaled. Its shapes and text stay as they are."""
+    return SVG_IMAGE_TAG.sub(lambda tag: _scale_svg_image(tag[0]), DRAWIO_SOURCE.sub(b"", original))
+
+
+def _scale_svg_image(tag: bytes) -> bytes:
+    data = SVG_IMAGE_DATA.search(tag)
+    # Without a width and a height, a picture with fewer pixels would be drawn smaller.
+    if not data or len(data[1]) <= SMALL_BYTES or not all(name in tag for name in (b"width=", b"height=")):
+        return tag
+    try:
+        original = base64.b64decode(unescape(unquote(data[1])) + "==")  # Editors wrap its lines, and may not pad it.
+    except ValueError:
+        return tag
+    scaled = _try_scaling_pixels(original)
+    if isinstance(scaled, ValueError) or len(scaled.data) >= len(original):
+        return tag
+    return tag.replace(data[0], b"data:%s;base64,%s" % (scaled.media_type.encode(), base64.b64encode(scaled.data)))
 
 
 def _too_many_pixels() -> ImageTooLargeError:

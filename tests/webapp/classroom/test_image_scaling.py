@@ -1,3 +1,4 @@
+import base64
 import io
 import random
 
@@ -83,3 +84,21 @@ def test_a_small_file_with_too_many_pixels_is_refused():
 
 def test_a_thin_line_keeps_a_row_of_pixels():
     assert open_scaled(picture(size=(4_000, 2))).size == (1_920, 1)
+
+
+def embed(data, size=b'width="40" height="30"'):
+    wrapped = base64.encodebytes(data).replace(b"\n", b"&#10;")
+    return SVG.replace(b"<rect", b'<image %s href="data:image/png;base64,%s"/><rect' % (size, wrapped))
+
+
+def test_a_picture_in_an_svg_is_scaled_unless_that_would_change_the_drawing():
+    photo = encode(Image.frombytes("RGB", (2_400, 60), random.Random(0).randbytes(432_000)))
+    original = embed(photo).replace(b"<svg", b'<svg content="&lt;mxfile&gt;"')
+
+    before, _, rest = scale(original).data.partition(b"data:image/webp;base64,")
+    data, _, after = rest.partition(b'"')
+
+    assert Image.open(io.BytesIO(base64.b64decode(data))).size == (1_920, 48)
+    assert before + b'data:image/png;base64,"' + after == embed(b"")
+    for unchanged in (embed(photo, size=b""), embed(photo[100:])):
+        assert scale(unchanged).data == unchanged
