@@ -54,9 +54,13 @@ def store(original: bytes) -> str:
     return image_id
 
 
-def store_pasted(original: bytes) -> str:
-    """Store an image like `store`, and return a path that any plan can use for it."""
-    return f"images/{store(original)}.{image_scaling.find_extension(original)}"
+def store_pasted(original: bytes, plan_id: str) -> str:
+    """Store an image like `store` for a plan's draft, and return a path that any plan can use for it."""
+    image_id = store(original)
+    if plan_library.is_saved_id(plan_id) and plan_id.isalnum():
+        with get_database().transaction(write=True) as connection:
+            images.hold_for_draft(connection, image_id, plan_id, service.now())
+    return f"images/{image_id}.{image_scaling.find_extension(original)}"
 
 
 def store_from_zip(deck: ZipDeck, markdown_name: str, text: str) -> dict[str, str]:

@@ -250,13 +250,37 @@ def test_prune_deletes_the_images_of_idle_plans_and_of_abandoned_drafts(app, aut
     database = app.extensions["database"]
     upload(author, DECK)
     paste(author, SVG)
+    post_file(author, picture("black"), f"/teach/plans/upload/image?id={'a' * 32}")
 
     retention.prune(database, 0, clock.now)
-    assert count_images(app) == 4
+    assert count_images(app) == 5
     retention.prune(database, 0, clock.now + (images.SPARE_DAYS + 1) * DAY_S)
     assert count_images(app) == 3
     retention.prune(database, clock.now + 2 * DAY_S, clock.now + 402 * DAY_S)
     assert count_images(app) == 0
+
+
+def test_a_pasted_image_stays_for_its_own_draft_whatever_other_plans_do(app, author):
+    editor = author.get("/teach/plans/new")
+    url = select(editor, "#plan-form")[0]["action"]
+    text = slide_with(post_file(author, RED, select(editor, "#image-files")[0]["data-url"]).json["path"])
+    other = upload(author, {"a.md": text})
+    author.post(f"{other}/delete", data={"version": 1})
+
+    author.post(url, data={"plan": text, "version": 0})
+    assert load_images(author, url) == [RED]
+    author.post(f"{url}/delete", data={"version": 1})
+    assert count_images(app) == 0
+
+
+def test_the_handout_starts_with_the_opening_screen(author):
+    url = upload(author, DECK | {"slides.md": "# Queues\nLecture 4\n\n![Logo](img/red.png)\n\nNote: PRIVATE\n## One"})
+    room_id = start(author, url)
+
+    assert load_handout_images(author, room_id) == [RED]
+    handout = author.get(f"/teach/{room_id}/handout").text
+    assert "Lecture 4" in handout
+    assert "PRIVATE" not in handout
 
 
 def test_an_image_that_is_taken_out_can_be_put_back_for_a_while(app, author, clock):

@@ -5,7 +5,7 @@ SPARE_DAYS, because a draft or an undo may still need it.
 """
 
 import time
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
 from webapp.classroom.repository.rooms import DAY_S
@@ -16,7 +16,7 @@ SPARE_DAYS = 30
 _LOCK = "images"  # Keeps an image from being deleted while it gains a plan or a class.
 _UNUSED = " AND ".join(
     f"NOT EXISTS (SELECT 1 FROM {table} WHERE image_id = images.id)"
-    for table in ("plan_images", "room_images", "held_images")
+    for table in ("plan_images", "room_images", "held_images", "draft_images")
 )
 
 
@@ -47,6 +47,16 @@ def hold(connection: Connection, image_id: str, now: int) -> bool:
         " ON CONFLICT (image_id) DO UPDATE SET held_at = excluded.held_at"
     )
     return bool(connection.execute(query, (now, image_id)).rowcount)
+
+
+def hold_for_draft(connection: Connection, image_id: str, plan_id: str, now: int) -> None:
+    """Keep an image until this plan is saved with it, or for SPARE_DAYS."""
+    _link(
+        connection,
+        "INSERT INTO draft_images (plan_id, pasted_at, image_id) SELECT ?, ?, id FROM images WHERE id = ?"
+        " ON CONFLICT (image_id, plan_id) DO UPDATE SET pasted_at = excluded.pasted_at",
+        [(plan_id, now, image_id)],
+    )
 
 
 def find_sizes(connection: Connection, image_ids: Collection[str]) -> dict[str, int]:
@@ -87,8 +97,12 @@ def set_for_plan(connection: Connection, plan_id: str, image_ids: Mapping[str, s
         connection,
         "INSERT INTO plan_images (plan_id, path, image_id) SELECT ?, ?, id FROM images WHERE id = ?"
         " ON CONFLICT (plan_id, path) DO UPDATE SET image_id = excluded.image_id, removed_at = NULL",
-        plan_id,
-        image_ids,
+        [(plan_id, path, image_id) for path, image_id in image_ids.items()],
+    )
+    connection.execute(
+        "DELETE FROM draft_images WHERE plan_id = ?"
+        " AND image_id IN (SELECT image_id FROM plan_images WHERE plan_id = ? AND removed_at IS NULL)",
+        (plan_id, plan_id),
     )
 
 
@@ -96,7 +110,7 @@ def set_for_room(connection: Connection, room_id: str, image_ids: Mapping[str, s
     """Replace a class's images with these, given as IDs by path."""
     connection.execute("DELETE FROM room_images WHERE room_id = ?", (room_id,))
     query = "INSERT INTO room_images (room_id, path, image_id) SELECT ?, ?, id FROM images WHERE id = ?"
-    _link(connection, query, room_id, image_ids)
+    _link(connection, query, [(room_id, path, image_id) for path, image_id in image_ids.items()])
 
 
 def delete_unused(database: Database, now: int) -> None:
@@ -105,6 +119,7 @@ def delete_unused(database: Database, now: int) -> None:
     with database.transaction(write=True) as connection:
         connection.execute("DELETE FROM plan_images WHERE removed_at < ?", (cutoff,))
         connection.execute("DELETE FROM held_images WHERE held_at < ?", (cutoff,))
+        connection.execute("DELETE FROM draft_images WHERE pasted_at < ?", (cutoff,))
         unused = connection.execute(f"SELECT id FROM images WHERE {_UNUSED}").fetchall()
     for (image_id,) in unused:
         with database.transaction(write=True) as connection:
@@ -113,9 +128,10 @@ def delete_unused(database: Database, now: int) -> None:
         time.sleep(0.002)  # SQLite overwrites every deleted byte, so votes get a turn between images.
 
 
-def _link(connection: Connection, insert: str, owner_id: str, image_ids: Mapping[str, str]) -> None:
-    if not image_ids:
+def _link(connection: Connection, insert: str, rows: Sequence[tuple[str, str | int, str]]) -> None:
+    """Insert rows that each end with an image's ID, and that keep the image in place of its hold."""
+    if not rows:
         return
     connection.lock(_LOCK)
-    connection.executemany(insert, [(owner_id, path, image_id) for path, image_id in image_ids.items()])
-    connection.executemany("DELETE FROM held_images WHERE image_id = ?", [(each,) for each in image_ids.values()])
+    connection.executemany(insert, rows)
+    connection.executemany("DELETE FROM held_images WHERE image_id = ?", [row[-1:] for row in rows])

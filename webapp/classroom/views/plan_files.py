@@ -65,10 +65,10 @@ def return_to_teach() -> BaseResponse:
 
 @bp.post("/upload/image")
 def upload_image() -> Response:
-    """Store the image in `file`, and return the `path` by which a plan can show it."""
+    """Store the image in `file` for the plan that the query's `id` names, and return the `path` that shows it."""
     file = _receive_file(MAX_IMAGE_BYTES)
     try:
-        return jsonify(path=plan_images.store_pasted(file.read(MAX_IMAGE_BYTES + 1)))
+        return jsonify(path=plan_images.store_pasted(file.read(MAX_IMAGE_BYTES + 1), request.args.get("id", "")))
     except ImageTooLargeError as error:
         _refuse_file(str(error))
     except NotAnImageError:
