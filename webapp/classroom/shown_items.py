@@ -21,9 +21,11 @@ class ShownItem:
 
     @property
     def title(self) -> str:
-        """The item's title, unless no screen shows it. It may be the answer to its question."""
+        """The item's title, unless no screen shows it and it may be the answer to its question."""
+        question = self.item.question
+        has_answer = question and (question.correct_letter or self.item.url)
         is_shown = any(state.poll.settled or (state.phase == "showing" and not state.step) for state in self.states)
-        return self.item.title if is_shown or not self.item.question else "A question"
+        return self.item.title if is_shown or not has_answer else "A question"
 
     @property
     def url(self) -> str:
