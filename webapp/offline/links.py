@@ -13,12 +13,12 @@ MAX_SITE_LENGTH = 200
 _LINK = re.compile(r'<a (?P<before>(?:[\w-]+(?:="[^"]*")?\s+)*?)href="(?P<path>/(?!/)[^"]*)"(?: +target="_blank")?')
 
 
-def parse_site(text: str) -> str:
+def parse_site(text: str, label: str = "") -> str:
     """Return a live server's address without its final slash, or "" for none. Raises BadRequestError."""
     site = text.strip().rstrip("/")
     if site and not _is_site(site):
         allowed = f"the http:// or https:// address of a Queue Lab server, of at most {MAX_SITE_LENGTH} characters"
-        raise BadRequestError([params.invalid_value("site", text, allowed)])
+        raise BadRequestError([params.invalid_value("site", text, allowed, label)])
     return site
 
 

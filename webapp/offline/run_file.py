@@ -12,7 +12,13 @@ from webapp.offline import links
 from webapp.offline.document import render_document
 from webapp.offline.frames import FramePack
 from webapp.offline.serving import pause
-from webapp.runs.query import find_chapter, list_query_fields, parse_comparison_query, parse_view_query
+from webapp.runs.query import (
+    find_chapter,
+    list_comparison_fields,
+    list_query_fields,
+    parse_comparison_query,
+    parse_view_query,
+)
 from webapp.stage.comparison import ComparisonView
 from webapp.stage.templating import render
 from webapp.stage.view_state import Playback, ViewState
@@ -47,11 +53,9 @@ class _ComparisonInFile(_InFile, ComparisonView):
 def find_view(path: str, query: MultiDict[str, str]) -> ViewState | ComparisonView:
     """Return what a browser shows at a path such as "redelivery/compare". Raises NotFoundError or BadRequestError."""
     chapter = find_chapter(path.partition("/")[0])
-    fields = list_query_fields(chapter)
     if path == f"{chapter.slug}/compare":
-        fields = {"a", "b", *(prefix + name for prefix in ("", "a.", "b.") for name in fields)}
-        return parse_comparison_query(chapter.slug, keep_related_fields(query, fields))
-    query = keep_related_fields(query, {*fields, "answer"})
+        return parse_comparison_query(chapter.slug, keep_related_fields(query, list_comparison_fields(chapter)))
+    query = keep_related_fields(query, {*list_query_fields(chapter), "answer"})
     view = parse_view_query(path, query, extra=("answer",))
     if scene := scenes.find_scene_to_open(chapter, view, query):
         return replace(scenes.opening_view(scene), pace_ms=view.pace_ms, tab=view.tab)

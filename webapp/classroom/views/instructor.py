@@ -49,6 +49,7 @@ from webapp.http.security import is_local_request
 from webapp.http.urls import link
 from webapp.http.validation import validate_choice, validate_form, validate_query
 from webapp.learners import identity
+from webapp.offline import links
 
 bp = Blueprint("instructor", __name__)
 bp.before_request(refuse_abandoned_write)
@@ -62,7 +63,6 @@ bp.add_app_template_global(service.next_sequence)
 
 PLAN_OR_REPORT = re.compile(r"/teach/(plans/[\w-]+(/present)?|[\w-]+/report)(\?[\w=&%+.-]*)?", re.ASCII)
 MAX_HANDS = 1_000
-MAX_SITE_LENGTH = 200
 PAST_CLASSES_ON_TEACH = 5
 PAST_CLASSES_PER_PAGE = 25
 MAX_PAGE = 100_000
@@ -307,10 +307,7 @@ def handout(room_id: str) -> str | Response:
         return redirect(url_for("student.download", room_id=room.id))  # The instructor has passed this link on.
     _require_control(room)
     validate_query({"site": ()})
-    site = request.args.get("site", "").strip().rstrip("/") or join_links.find_origins()[0] + link("")
-    if not site.startswith(("http://", "https://")) or len(site) > MAX_SITE_LENGTH:
-        allowed = f"a URL such as https://lab.example.org, with at most {MAX_SITE_LENGTH} characters"
-        raise BadRequestError([params.invalid_value("site", site, allowed, "Queue Lab URL")])
+    site = links.parse_site(request.args.get("site", ""), "Queue Lab URL") or join_links.find_origins()[0] + link("")
     items = list_shown_items(room.plan, service.list_shown_screens(room))
     html = render_template("classroom/handout.html", plan=room.plan, items=items, site=site, qr_svg=join_links.qr_svg)
     return image_access.show_class_images(html, room)
