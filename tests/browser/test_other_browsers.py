@@ -460,6 +460,21 @@ def test_another_step_brings_a_scrolled_log_back_to_its_newest_row(driver, serve
     WebDriverWait(driver, TIMEOUT_MS / 1000).until(lambda _: is_newest_row_in_view())
 
 
+@pytest.mark.parametrize("scrolled_to_px", [None, 250], ids=["at its end", "scrolled up"])
+def test_playing_follows_the_log_unless_the_reader_has_scrolled_it_up(driver, server, scrolled_to_px):
+    driver.set_window_size(1366, 800)
+    driver.get(f"{server.url}/retries?step=15&skip=1&pace=300")
+    log = find(driver, ".follows-logs .panel-log")
+    find(driver, Stage.PLAY).click()
+    find(driver, "#log [data-step='17']")
+    driver.execute_script("if (arguments[1]) arguments[0].scrollTop = arguments[1]", log, scrolled_to_px)
+
+    find(driver, "#step-forward[aria-disabled]")
+
+    end = log.get_property("scrollHeight") - log.get_property("clientHeight")
+    assert log.get_property("scrollTop") == pytest.approx(scrolled_to_px or end, abs=2)
+
+
 def test_selenium_reads_every_row_of_a_scrolled_log(driver, server):
     driver.set_window_size(1366, 800)
     for url in (

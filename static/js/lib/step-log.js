@@ -5,8 +5,8 @@
 
 const SLACK_PX = 2; // A zoomed page scrolls by fractions of a pixel.
 
-/** A log's size and the scroll position of its end, as last measured, and whether it stays at that end. */
-const UNMEASURED = { size: "", end: 0, isFollowing: true };
+/** A log's size, its scroll position and that of its end, as last measured, and whether it stays at that end. */
+const UNMEASURED = { size: "", top: 0, end: 0, isFollowing: true };
 
 /** @type {Map<Element, typeof UNMEASURED>} */
 const logs = new Map();
@@ -21,8 +21,13 @@ function followLogs() {
     const isResized = size !== last.size;
     const isFollowing = isResized ? last.isFollowing : log.scrollTop >= Math.min(last.end, end) - SLACK_PX;
     if (isFollowing && (isResized || end !== last.end)) log.scrollTop = log.scrollHeight;
-    logs.set(log, { size, end, isFollowing });
+    logs.set(log, { size, top: log.scrollTop, end, isFollowing });
   }
+}
+
+/** Safari lays out a changed page in several passes. A log is taller in the first, which scrolls it up. Undo that. */
+function restorePositions() {
+  for (const [log, { top }] of logs) if (log.scrollTop < top) log.scrollTop = top;
 }
 
 /** Bring the list of logs up to date with the page, and follow them. */
@@ -39,6 +44,7 @@ function findLogs() {
     log.addEventListener("scroll", followLogs);
     for (const box of [log, ...Array.from(log.children)]) resizes.observe(box);
   }
+  restorePositions();
   followLogs();
 }
 
@@ -55,6 +61,8 @@ function takeOver() {
   new MutationObserver(findLogs).observe(document.body, { childList: true, subtree: true });
   findLogs();
   for (const { log, offset } of offsets) log.scrollTop += offset;
+  followLogs();
+  document.addEventListener("htmx:before:swap", followLogs); // The reader's latest scroll event may still be to come.
 }
 
 // Chromium restores a reloaded page's position until just after `load`, and scrolling a log before then makes it miss.
