@@ -33,6 +33,8 @@ def _assume_screens(item: PlanItem, poll: PollProgress) -> Iterator[Screen]:
     yield from (Screen("showing", step) for step in item.stops if step >= item.first_step)
     if poll.rounds:
         yield Screen("voting")
+    if item.is_activity:
+        yield Screen("working", item.last_step)
 
 
 def _list_item_screens(index: int, item: PlanItem, recorded: Collection[Screen]) -> list[State]:
