@@ -17,7 +17,7 @@ from webapp.db.extension import get_database
 
 @dataclass(frozen=True)
 class Loss:
-    """Results that an update would discard. The instructor agrees to that by sending the `id` back."""
+    """Results or slides that an update would discard. The instructor agrees to that by sending the `id` back."""
 
     id: str
     description: str
@@ -81,6 +81,8 @@ def update_class(room_id: str, saved: SavedPlan, plan: Plan, accepted_losses: Co
         votes = item_results.count_votes(connection, room.id)
         change = plan_changes.carry_over(room.plan, room.state, plan, matches, votes)
         losses = list(_find_losses(room.plan, change, votes, item_results.count_workers(connection, room.id)))
+        if room.saved_plan_id != saved.id:
+            losses[:0] = _find_replaced_content(room.plan, plan, images.list_for_room(connection, room.id), image_ids)
         if any(loss.id not in accepted_losses for loss in losses):
             raise UnconfirmedLossError(losses)
         item_results.keep_votes(connection, room.id, change.same_polls)
@@ -106,6 +108,18 @@ def _find_losses(
         if key in workers and key not in change.same_work:
             students = _count(workers[key], "student")
             yield Loss(f"work-{key}", f"The progress of {students} in the work period “{item.title}”, {reason}")
+
+
+def _find_replaced_content(
+    old: Plan, new: Plan, old_images: Mapping[str, str], new_images: Mapping[str, str]
+) -> Iterator[Loss]:
+    """Yield what a class would lose to a plan that isn't its own. Every lecture of a course may have one title."""
+    kept = {(item.title, item.url, item.html) for item in new.items}
+    if lost := [item for item in old.items if (item.title, item.url, item.html) not in kept]:
+        slides = f"{len(lost):,} of the class's {_count(len(old.items), 'slide')}"
+        yield Loss("slides", f"{slides}, starting with “{lost[0].title}”, because this is a different plan")
+    if count := sum(new_images.get(path, image_id) != image_id for path, image_id in old_images.items()):
+        yield Loss("images", f"{_count(count, 'image')}, because this plan has different ones under the same names")
 
 
 def _count(number: int, noun: str) -> str:

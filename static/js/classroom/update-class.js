@@ -9,7 +9,7 @@ const NO_ANSWER = "The server didn't answer, so the class may not be updated. It
 const HAS_MISTAKES = "The plan is saved, but the class can't use it until you fix the mistakes that the preview lists.";
 
 /**
- * Save and update, asking first if that would discard votes. Resolves to what to tell the instructor.
+ * Save and update, asking first if that would discard anything. Resolves to what to tell the instructor.
  * @param {string} url
  * @returns {Promise<string>}
  */

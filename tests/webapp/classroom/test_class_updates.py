@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from PIL import Image
 
+from tests.decks import make_zip, picture
 from tests.markup import parse_html
 from tests.webapp.classroom.conftest import JSON, KEY, Classroom
 from webapp.classroom import class_updates, plan_images, service
@@ -296,6 +297,32 @@ def test_a_class_with_a_built_in_plan_is_updated_from_a_copy(app):
 
     assert "Bread" in client.get(f"/teach/{room_id}/speaker").text
     assert "copy=" not in client.get(f"/teach/plans/of-class/{room_id}").location
+
+
+def test_another_lecture_with_the_same_title_replaces_a_class_only_after_a_question(app):
+    classroom = EditedClass(app, WELCOME, QUESTION)
+    classroom.plan_url, classroom.version = f"/teach/plans/{secrets.token_hex(16)}", 0
+
+    asked = classroom.update(WELCOME, NEW)
+
+    assert asked.json["losses"] == ["1 of the class's 2 slides, starting with “Acks”, because this is a different plan"]
+    assert [item.title for item in classroom.room.plan.items] == ["Welcome", "Acks"]
+    assert classroom.update(WELCOME, NEW, discard=asked.json["discard"]).status_code == 200
+    assert classroom.update(NEW).status_code == 200  # It's now the class's own plan.
+
+
+def test_another_lecture_that_differs_only_in_its_images_is_asked_about_too(app):
+    client = sign_in(app)
+    text = write("## One\n![](1.png)")
+
+    def upload(color):
+        file = io.BytesIO(make_zip({"a.md": text, "1.png": picture(color)}))
+        return client.post("/teach/plans/upload", data={"file": (file, "a.zip")}, headers=JSON).json["location"]
+
+    room_id = client.post("/teach", data={"name": upload("red")[-32:]}, headers=JSON).json["id"]
+    asked = client.post(f"{upload('blue')}/update/{room_id}", data={"plan": text, "version": 1}, headers=JSON)
+
+    assert (asked.status_code, asked.json["discard"]) == (409, "images")
 
 
 def test_a_class_gets_the_plans_new_images_and_keeps_no_others(app):
