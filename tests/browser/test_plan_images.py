@@ -123,6 +123,22 @@ def test_a_figure_uses_the_room_that_its_slide_leaves(page, height):
     assert point["x"] + point["width"] < image.bounding_box()["x"]
 
 
+def test_an_https_image_loads_without_a_referrer_or_else_shows_readable_alt_text(page):
+    referrers = []
+
+    def answer(route):
+        referrers.append(route.request.headers.get("referer"))
+        route.fulfill(body=picture() if route.request.url.endswith("a.png") else b"gone", content_type="image/png")
+
+    page.route(lambda url: url.startswith("https://"), answer)
+    page.emulate_media(color_scheme="dark")
+    upload(page, "a.md", b"# A\n## B\n![Far](https://img.test/a.png) ![Gone](https://img.test/b.png)")
+
+    expect_loaded(page, "Far")
+    assert set(referrers) == {None}
+    expect(page.get_by_alt_text("Gone")).to_have_css("color", "rgb(0, 0, 0)")
+
+
 def test_an_svg_runs_no_script_when_it_is_opened_directly(page):
     svg = SVG.replace(b"<rect", b"<script>document.documentElement.id = 'ran'</script><rect")
     upload(page, "deck.zip", make_zip({"a.md": "# A\n\n## B\n![Shape](a.svg)", "a.svg": svg}))
