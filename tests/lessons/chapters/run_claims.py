@@ -143,6 +143,7 @@ JOB_STATES = {
     r"[Tt]he queue deletes it": lambda m: record(m) is None and m.step.job in jobs_in(m, "done"),
     r"queue dead-letters": lambda m: m.step.job in jobs_in(m, "dead"),
     r"JOBS went to the dead-letter queue": lambda m, jobs: jobs[0] in jobs_in(m, "dead") and not is_sent(m, jobs[0]),
+    r"was sent, but JOBS is in the dead": lambda m, jobs: jobs[0] in jobs_in(m, "dead") and is_sent(m, jobs[0]),
     r"^Dead-lettered$": lambda m: bool(jobs_in(m, "dead")),
     r"JOBS was dead-lettered and then discarded": lambda m, jobs: bool(m.steps(facts.Discarded, job=jobs[0])),
     r"deleted JOBS before": lambda m, jobs: all(job in jobs_in(m, "done") and not is_sent(m, job) for job in jobs),

@@ -38,6 +38,8 @@ EXAMPLES = {
     "redelivery/short-lease?work=1s": "takes 1 s to prepare",
     "redelivery/short-lease?lease=1s&work=1h&heartbeat=1s": "hasn't been sent",
     "outbox/fix-it?code=enqueue.outbox&crash=none": "got 2 receipts for order 1001",
+    f"{BY_HAND}?max_attempts=1&ops=enqueue+claim.A+send.A+fail.A": "was sent, but job-1 is in the dead-letter queue",
+    f"{BY_HAND}?queue=hardened&max_attempts=1&ops=enqueue+claim.A+send.A+fail.A+discard": "and then discarded",
     "recap?address=bad&process=warehouse&crash=before-pick-items": "brought the parcel job back",
     "recap/any-process?outage=card&crash=before-begin": "clicked Pay 4 times",
 }
