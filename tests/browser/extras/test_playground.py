@@ -110,6 +110,32 @@ def test_visitor_corrects_a_mistake_and_replays_the_run(open_page, violations):
     expect(page.get_by_label("visibility_timeout")).to_have_value("30s")
 
 
+@pytest.mark.parametrize("js", [True, False])
+def test_a_typed_value_outlasts_a_product_whose_default_it_is(open_page, js):
+    page = open_page("/playground?preset=celery&lease=30s", js=js)
+    for product in ("sqs", "celery"):
+        page.locator(f"#preset-{product}").click()
+        expect(page.locator(f"#preset-{product}")).to_have_attribute("aria-current", "true")
+        page.reload()
+    expect(page.locator("#setting-lease")).to_have_value("30s")
+
+
+def test_back_after_a_refused_run_shows_the_earlier_run(open_page):
+    page = open_page("/playground?jobs=2", errors=("400",))
+    jobs = page.locator("#setting-jobs")
+    jobs.fill("3")
+    jobs.press("Enter")
+    expect(page).to_have_url(re.compile("jobs=3"))
+    jobs.fill("many")
+    jobs.press("Enter")
+    expect(jobs).to_have_attribute("aria-invalid", "true")
+
+    page.go_back()
+
+    expect(jobs).to_have_value("2")
+    expect(page.get_by_test_id("outcome")).to_be_visible()
+
+
 def test_the_diagram_and_charts_are_readable_in_small_windows(open_page):
     page = open_page("/playground")
     for window in (SIDEWAYS_TABLET, SMALL_PHONE):

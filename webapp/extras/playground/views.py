@@ -47,7 +47,7 @@ def page() -> Response:
 @bp.get("/apply")
 def apply() -> ResponseReturnValue:
     """Redirect the settings form, which sends every field, to the shortest URL for its run."""
-    return redirect(build_url(link("/playground"), _parse_setup("use_preset", "keep").query) + "#stage", 303)
+    return redirect(build_url(link("/playground"), _parse_setup("use_preset").query) + "#stage", 303)
 
 
 @bp.get("/run.txt")
@@ -91,7 +91,7 @@ def find_playground_settings(chapter_slug: str) -> Mapping[str, str] | None:
 @bp.errorhandler(params.ValidationError)
 def invalid_settings(error: params.ValidationError) -> ResponseReturnValue:
     """Show the problems in the settings form, with everything that was typed."""
-    context = {"form": build_form(_given_settings("use_preset", "keep"))}
+    context = {"form": build_form(_given_settings("use_preset"))}
     return handle_bad_request(
         BadRequestError(error.problems, "Invalid settings", "extras/playground/page.html", context)
     )
@@ -101,13 +101,13 @@ def _given_settings(*extra: str) -> dict[str, str]:
     """Return the settings in the query, moved to the preset that the form's buttons ask for, if any."""
     given = {name: text for name, text in request.args.items() if name not in (*PLAYBACK_FIELDS, *extra)}
     if "use_preset" in extra and "use_preset" in request.args:
-        return switch_preset(given, request.args["use_preset"], keep=request.args.get("keep", "").split(","))
+        return switch_preset(given, request.args["use_preset"])
     return given
 
 
 def _parse_setup(*extra: str) -> Setup:
     """Return the run that the query describes, or the opening example if it has no settings."""
-    ignore_unrelated_fields({*FIELDS, "preset", "example", *PLAYBACK_FIELDS, *extra})
+    ignore_unrelated_fields({*FIELDS, "preset", "example", "keep", *PLAYBACK_FIELDS, *extra})
     validate_query(dict.fromkeys(request.args, ()))  # Any name is allowed here, because `parse_setup` checks them.
     return parse_setup(_given_settings(*extra) or OPENING_QUERY)
 

@@ -71,9 +71,9 @@ def _symptom_page(symptom: Symptom) -> str:
 def _cause_page(cause: Cause) -> ResponseReturnValue:
     """Show a cause with its broken and fixed runs, using the numbers in the query if it has a form."""
     has_calculator = cause.slug in CALCULATORS
-    form_fields = {**dict.fromkeys(INPUTS, ()), "typed_for": (*causes.stacks(), "")}
+    form_fields = {**dict.fromkeys(INPUTS, ()), "keep": (), "typed_for": (*causes.stacks(), "")}
     product = _chosen_product(form_fields if has_calculator else {})
-    numbers = {name: text for name, text in request.args.items() if name in INPUTS}
+    numbers = {name: text for name, text in request.args.items() if name in (*INPUTS, "keep")}
     if "typed_for" in request.args:  # The form was sent, and names the product whose example and units it showed.
         old = causes.stacks().get(request.args["typed_for"], GENERIC)
         numbers = cause_runs.move_numbers(cause, numbers, old, product or GENERIC)

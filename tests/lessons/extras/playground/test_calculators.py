@@ -118,7 +118,7 @@ def test_cost_of_the_recommended_value(slug, query, value, says):
             "retry=exponential&backoff=2s&backoff_cap=1m",
             {"backoff": 2_000, "backoff_cap": 60_000},
         ),
-        ("retries-end-before-outage", "retry=fixed&backoff=2s", {"backoff": 2_000, "backoff_cap": 2_000}),
+        ("retries-end-before-outage", "retry=fixed&backoff=2s", {"retry": "fixed", "backoff": 2_000}),
     ],
 )
 def test_numbers_that_a_form_takes_from_a_playground_run(slug, query, numbers):
