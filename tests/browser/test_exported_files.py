@@ -148,6 +148,7 @@ def test_a_file_plays_in_a_sandbox_and_hands_the_keys_back_at_either_end(kind, e
     frame = page.frame_locator("iframe")
     number = frame.locator("#step-number, #screen-number")
     total = int(frame.locator(".position, #position > :first-child").inner_text().split()[-1])
+    expect(frame.get_by_role("button", name="Print")).to_be_hidden()
     frame.locator("main").click(position={"x": 5, "y": 5})
     page.keyboard.press("PageUp")
     expect(page.locator("output")).to_have_text("queue-lab:back")
@@ -185,6 +186,18 @@ def test_a_plans_file_shows_its_slides_images_answers_and_runs(options, export, 
     expect(page.locator("#class-stage .log li")).to_have_count(1)
     expect(page.get_by_test_id("caption")).to_contain_text("Ada has paid")
     assert violations(page) == []
+
+
+def test_a_plans_file_can_be_read_with_a_thumb_on_a_phone(export, open_file, tmp_path):
+    (tmp_path / "plan.md").write_text("# Crashes\n## Break it\n<!-- /redelivery?crash=none two-receipts -->\n")
+    page = open_file(export(tmp_path / "plan.md"), viewport=PHONE)
+    assert page.locator("#next").bounding_box()["height"] >= 44
+    page.click("#next")
+    label = page.locator("#class-stage .vote-listing small").first
+    assert label.evaluate("(label) => parseFloat(getComputedStyle(label).fontSize)") >= 12
+    page.click("#next")
+    page.click("#show-code")
+    assert page.locator("#class-stage .panel").bounding_box()["width"] > PHONE["width"] * 0.8
 
 
 def test_a_plans_file_is_a_handout_on_paper_and_without_javascript(export, plan, open_file):

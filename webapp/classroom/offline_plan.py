@@ -85,6 +85,7 @@ def render_plan_file(
         html = render_template(template, **context, in_file=True, with_notes=with_notes, site=site)
         return image_tags.fill_in(links.point_at(site, html), images.refer)
 
+    answered_items = {state.item for state in screens if state.phase == "results"}
     pack = FramePack()
     for state in screens:
         pause()
@@ -93,7 +94,8 @@ def render_plan_file(
             for panel in flow.PANELS:
                 context = rendering.build_presentation_context(plan, state, panel)
                 variants[panel] = ("#class-stage", render("classroom/_stage.html", **context))
-        pack.add(render("offline/_screen.html", **rendering.build_presentation_context(plan, state, None)), variants)
+        context = rendering.build_presentation_context(plan, state, None)
+        pack.add(render("offline/_screen.html", **context, answered_items=answered_items), variants)
 
     items = list_shown_items(plan, screens)
     has_opening = any(state.phase == "lobby" for state in screens)

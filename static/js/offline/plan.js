@@ -97,6 +97,7 @@ function handleShortcut(shortcut) {
 byId("back").addEventListener("click", () => goTo(number - 1));
 byId("next").addEventListener("click", () => goTo(number + 1));
 byId("print").addEventListener("click", () => print());
+byId("print").hidden = window !== parent && origin === "null"; // A sandboxed frame ignores print().
 for (const button of panelButtons) {
   button.addEventListener("click", () => {
     panel = panel === button.dataset.panel ? "" : (button.dataset.panel ?? "");

@@ -133,6 +133,24 @@ def test_a_file_has_nothing_from_the_screens_that_are_left_out(app):
     assert not re.search("SECRET TITLE|LAST SLIDE|choice correct|B\\. After", html)
 
 
+def test_a_question_says_whether_next_leads_to_its_answer(app):
+    with app.app_context():
+        plan = lesson_plans.parse(PLAN)
+        screens = presentation.list_screens(plan)
+        unanswered = [state for state in screens if state.phase != "results"]
+        whole, cut = (offline_plan.render_plan_file(plan, each, image_ids={}) for each in (screens, unanswered))
+    assert ("then press Next" in whole, "get to this answer" in whole) == (True, False)
+    assert ("then press Next" in cut, "get to this answer" in cut) == (False, True)
+
+
+@pytest.mark.parametrize("site", ["", "https://lab.example.org"])
+def test_the_last_screen_offers_the_full_lesson_only_with_a_link_to_it(app, site):
+    with app.app_context():
+        plan = lesson_plans.parse(PLAN)
+        html = offline_plan.render_plan_file(plan, presentation.list_screens(plan), image_ids={}, site=site)
+    assert ("full lesson" in html) == bool(site)
+
+
 def test_the_command_includes_the_notes_and_their_images_only_on_request(folder):
     assert main(["export", "plan.md"]) == 0
     assert main(["export", "plan.md", "--notes", "-o", "notes.html"]) == 0
