@@ -181,6 +181,10 @@ def test_a_class_list_that_hides_text_without_a_clear_start_stops_the_deck(text)
     assert "may hide the text" in mistakes(DECK + text)[0]
 
 
+def test_a_sentence_that_starts_like_a_setting_is_shown():
+    assert "count:3 jobs wait" in shown(f"{DECK}count:3 jobs wait\n\n# Acks")
+
+
 def test_marps_heading_divider_is_listed():
     review = lesson_plans.review("---\nheadingDivider: 2\n---\n# Talk\n## One")
 
@@ -248,7 +252,6 @@ def test_a_run_on_the_first_slide_gets_an_opening_screen_before_it():
         ("<style>@media print { .a {} .b { display: none } }</style><b class=b>A</b>", "<p><b>A</b></p>"),
         ("Get {.items[0].name} [A]{.w-[9px] .b}", "<p>Get {.items[0].name} A</p>"),
         ('<img src="a.png" alt="A “queue”">', '<p><img src="a.png" alt="A “queue”"></p>'),
-        ("count:3 jobs wait", "<p>count:3 jobs wait</p>"),
         ('<style>#a { display: none }</style><b class="a" id="b">A</b>', "<p><b>A</b></p>"),
         ("- [x] Done", "<ul>\n<li>[x] Done</li>\n</ul>"),
         ("- [x] `a ? b` and /?c=d", "<ul>\n<li>[x] <code>a ? b</code> and /?c=d</li>\n</ul>"),
