@@ -39,7 +39,8 @@ UNSCOPED_COOKIES = (STUDENT_COOKIE, TEST_COOKIE, PASS_COOKIE)
 SIGN_IN_LIFETIME_S = 12 * 3600  # Using the site doesn't extend a sign-in. The instructor must sign in again.
 SIGN_IN_GRACE_S = 4 * 3600  # An expired sign-in can still finish its classes and present, but can't start a class.
 TEST_LIFETIME_S = 60
-CLASS_LIFETIME_S = 2 * 24 * 3600  # The cookies of students and remotes.
+CLASS_LIFETIME_S = 2 * 24 * 3600  # Passes, and the cookies of remotes.
+STUDENT_LIFETIME_S = 30 * 24 * 3600  # A class lasts while it moves daily, and its download for a day after that.
 PLANS_LIFETIME_S = 400 * 24 * 3600  # The longest that browsers keep a cookie, so plans and reports stay listed.
 # Sign-in is not rate limited, because a student on the same network could use the limit to lock the instructor out.
 # The key has to be too long to guess instead.

@@ -159,7 +159,7 @@ def test_teach_lists_a_past_class_with_its_dates_and_renews_only_the_instructors
     (cookie,) = response.headers.getlist("Set-Cookie")
     assert cookie.startswith(cookie_name(classroom.instructor, "instructor") + "=")
     assert f"Max-Age={400 * DAY_S}" in cookie
-    assert student.get_cookie("student").max_age == 2 * DAY_S
+    assert student.get_cookie("student").max_age == 30 * DAY_S
     assert classroom.id not in sign_in().get("/teach").text
 
 

@@ -178,6 +178,17 @@ def test_only_those_who_joined_can_download_and_only_for_a_day(classroom, app, c
     assert student.get(url).status_code == 404
 
 
+def test_a_students_cookie_outlasts_the_download_of_a_class_that_was_left_open(classroom, clock):
+    student = classroom.join()
+    cookie_ends_at = clock.now + student.get_cookie("student").max_age
+    classroom.press()
+    clock.now += 3600
+    classroom.press()
+    clock.now += 2 * DAY_S - 1  # The class was left open, so it ended by itself.
+    assert "Welcome, everyone" in download(classroom, student)
+    assert clock.now < cookie_ends_at
+
+
 @pytest.mark.usefixtures("each_database")
 def test_the_code_leads_back_to_an_ended_class_only_for_those_who_joined(classroom, app):
     student = classroom.join()

@@ -129,7 +129,7 @@ def check_in(room_id: str) -> Response:
 
 
 def _join(room: Room, invite: str) -> None:
-    student = auth.ensure_identity(auth.STUDENT_COOKIE)
+    student = auth.ensure_identity(auth.STUDENT_COOKIE, auth.STUDENT_LIFETIME_S)
     service.join(room, student, invite)
     auth.issue_pass(room, student)
 
