@@ -1,6 +1,7 @@
 """`queue-lab export`."""
 
 import argparse
+import sys
 import tempfile
 from os.path import isdir, isfile
 from pathlib import Path
@@ -18,7 +19,9 @@ def add_export_command(commands: Subparsers) -> None:
         help='the address of a run or a comparison, such as "/redelivery?crash=before-ack", '
         "a plan's Markdown file, or the name of a ready-made plan, such as 90-minutes",
     )
-    parser.add_argument("-o", "--output", metavar="FILE", help="the file to write (default: named after its title)")
+    parser.add_argument(
+        "-o", "--output", metavar="FILE", help="the file to write, or - for stdout (default: named after its title)"
+    )
     parser.add_argument("--notes", action="store_true", help="include a plan's speaker notes")
     parser.add_argument("--site", metavar="URL", default="", help="link to this Queue Lab server")
 
@@ -56,7 +59,10 @@ def _export(args: argparse.Namespace) -> int:
             raise CommandError(str(error)) from None
         except HTTPException as error:
             raise CommandError(str(error.description)) from None
-    _write(html, args.output or f"{make_file_stem(title)}.html", plan_file, may_replace=bool(args.output))
+    if args.output == "-":
+        sys.stdout.buffer.write(html.encode())
+    else:
+        _write(html, args.output or f"{make_file_stem(title)}.html", plan_file, may_replace=bool(args.output))
     return 0
 
 

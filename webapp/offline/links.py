@@ -27,7 +27,7 @@ def _is_site(site: str) -> bool:
         parts = urlsplit(site)
     except ValueError:
         return False
-    is_plain = not re.search(r"[\s?#]", site) and len(site) <= MAX_SITE_LENGTH
+    is_plain = site.isprintable() and not re.search(r"[\s?#]", site) and len(site) <= MAX_SITE_LENGTH
     return is_plain and parts.scheme in ("http", "https") and bool(parts.hostname)
 
 
