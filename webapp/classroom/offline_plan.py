@@ -11,7 +11,7 @@ from flask import has_request_context, render_template
 from markupsafe import Markup
 from werkzeug.exceptions import BadRequest
 
-from webapp.classroom import deck_files, flow, image_tags, locations, plan_images, rendering
+from webapp.classroom import deck_files, flow, image_tags, locations, plan_images, private_links, rendering
 from webapp.classroom.limits import MAX_FILE_IMAGE_BYTES, MAX_FILE_SCREENS
 from webapp.classroom.models import Plan
 from webapp.classroom.shown_items import list_shown_items
@@ -83,7 +83,7 @@ def render_plan_file(
 
     def render(template: str, **context: object) -> Markup:
         html = render_template(template, **context, in_file=True, with_notes=with_notes, site=site)
-        return image_tags.fill_in(links.point_at(site, html), images.refer)
+        return image_tags.fill_in(links.point_at(site, private_links.remove(html)), images.refer)
 
     answered_items = {state.item for state in screens if state.phase == "results"}
     pack = FramePack()
@@ -115,7 +115,7 @@ def render_plan_file(
         live_url=site and f"{site}/",
     )
     pause()
-    return images.embed(html)
+    return images.embed(private_links.remove(html))  # The titles are also outside the screens.
 
 
 def _draw_on_paper(plan: Plan, state: flow.State) -> Markup:

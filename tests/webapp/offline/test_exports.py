@@ -2,6 +2,7 @@
 
 import gzip
 import re
+import secrets
 import zipfile
 
 import pytest
@@ -123,6 +124,37 @@ def test_teach_offers_a_saved_plan_without_its_id_or_its_notes(make_app, monkeyp
     assert (refusal.status_code, "at most 3" in refusal.text) == (400, True)
 
 
+def test_the_editor_saves_the_text_before_it_offers_the_file(make_app):
+    client = make_app(INSTRUCTOR_KEY=KEY).test_client()
+    client.post("/teach/sign-in", data={"key": KEY})
+    editor = parse_html(client.get("/teach/plans/new").text)
+    form = {"plan": PLAN, "version": 0, "action": editor.find("button", string="Export")["value"]}
+    page = client.post(editor.select_one("#plan-form")["action"], data=form, follow_redirects=True)
+    assert "LAST SLIDE" in client.get(parse_html(page.text).select_one("main form")["action"]).text
+
+
+@pytest.mark.parametrize("site", ["", "https://lab.example.org"])
+def test_a_file_has_no_private_link_that_was_typed_in_the_plan(app, site):
+    room = secrets.token_urlsafe(16)
+    other = "https://school.example/class/operating-systems-2027"
+    text = f"""# Join at lab.example.org/join/ACDEFH
+
+## Follow at lab.example.org/class/{room}
+[The plan](/teach/plans/{PLAN_ID}/present?screen=2), <https://lab.example.org/lab/class/{room}?a=1&invite=SECRET>.
+`/teach/{room}/pair#SECRET` and [a course]({other})
+
+Note: /teach/restore#SECRET
+"""
+    with app.app_context():
+        plan = lesson_plans.parse(text)
+        screens = presentation.list_screens(plan)
+        html = offline_plan.render_plan_file(plan, screens, image_ids={}, site=site, with_notes=True)
+    assert not re.findall(f"{PLAN_ID}|{room}|SECRET|ACDEFH", html)
+    assert "The plan" in html
+    assert other in list_addresses(html)
+    assert not any("…" in address for address in list_addresses(html))
+
+
 def test_a_file_has_nothing_from_the_screens_that_are_left_out(app):
     with app.app_context():
         plan = lesson_plans.parse(PLAN)
@@ -173,6 +205,7 @@ def test_the_command_includes_the_notes_and_their_images_only_on_request(folder)
         (["http://[/redelivery"], "not an address"),
         (["/redelivery", "--notes"], "only for a plan"),
         (["/redelivery", "--site", "lab.example.org"], "site must be"),
+        (["/redelivery", "--site", "https://caf\udce9.example"], "site must be"),
         (["/redelivery", "-o", "missing/run.html"], "cannot write"),
         (["plan.md", "-o", "plan.md"], "the plan itself"),
         (["red.png"], "plain text"),
@@ -191,6 +224,15 @@ def test_the_command_says_what_to_do_with_a_zip(folder, capsys):
         archive.write(folder / "plan.md", "plan.md")
     assert main(["export", "plan.zip"]) == 2
     assert "plan.zip is a zip. Unpack it" in capsys.readouterr().err
+
+
+@pytest.mark.integration
+def test_the_command_writes_to_standard_output_for_a_dash(folder, capsysbinary):
+    assert main(["export", "plan.md", "-o", "-"]) == 0
+    printed = capsysbinary.readouterr().out
+    assert main(["export", "plan.md"]) == 0
+    assert printed == (folder / "week-7.html").read_bytes()
+    assert not (folder / "-").exists()
 
 
 @pytest.mark.integration
