@@ -19,7 +19,7 @@ TAG = (
     rf"(?P<attributes>(?:\s*+{ATTRIBUTE.pattern}){{0,50}}+)\s*+(?P<empty>/)?>"
 )
 # As in Slidev and Pandoc: [text]{.red} or # Title {.small}. A path such as {.items[0]} is text.
-CLASS_LIST = r"\{\.[A-Za-z][\w:/%!.-]{0,200}+(?:(?<=-)\[[^][{}<\n]{0,50}+\])?(?:[ #.][^{}<\n]{0,200}+)?\}"
+CLASS_LIST = r"\{\.[A-Za-z][\w:/%!.-]{0,200}+(?:(?<=-)\[[^][{}<\n]{0,50}+\])?(?:[ \t#.][^{}<\n]{0,200}+)?\}"
 TOKEN = re.compile(
     r"(?P<code>\\.|``.*?``|`[^`\n]*`)|(?P<end>\n)|(?P<comment><!--)"
     rf"|(?P<math>{MATH}|\$\$)|(?P<tag>{TAG})|(?P<mistyped><![–—]|<!-[^-]|(?i:<aside\b))"

@@ -10,7 +10,7 @@ from itertools import takewhile
 from webapp.classroom.plan_lines import FENCE, Line
 
 # remark needs no space after the colon, and it's easily forgotten in the other tools.
-UNSPACED = r"_?(?:(?:class|background-\w+):|(?:name|layout|template|count|exclude|hide|disabled|marp):\S++\s*(?:#|$))"
+UNSPACED = r"_?(?:(?:class|name|template|background-\w+):|(?:layout|count|exclude|hide|disabled|marp):\S++\s*(?:#|$))"
 SETTING = re.compile(rf"(?!(?i:notes?):)(?={UNSPACED}|[\w-]++:(?!\S))([A-Za-z_][\w-]*):\s*(.*)")
 DASHES = re.compile(r"-{3,4}\s*")
 ANY_DASHES = re.compile(r" {0,3}-{3,}\s*|--\s*")

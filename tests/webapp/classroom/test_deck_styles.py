@@ -46,3 +46,12 @@ def test_the_preview_shows_a_question_below_a_heading_once(app):
         preview = parse_html(render_preview(f"{DECK}## Acks\n? Who acks?\n- Ada\n- [x] The worker"))
 
     assert preview.select_one(".preview-items").get_text().count("Who acks?") == 1
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["name:the answer\nexclude: true\n\nPRIVATE", "template:two up\nexclude:true\n\nPRIVATE", "[PRIVATE]{.hidden\t.a}"],
+)
+def test_unusual_spacing_does_not_show_what_is_hidden(text):
+    plan = lesson_plans.parse(f"# Talk\n???\nHello\n---\n{text}\n---\n# Last")
+    assert "PRIVATE" not in repr(plan)
