@@ -2,7 +2,6 @@
 
 import gzip
 import re
-import secrets
 import zipfile
 
 import pytest
@@ -135,7 +134,7 @@ def test_the_editor_saves_the_text_before_it_offers_the_file(make_app):
 
 @pytest.mark.parametrize("site", ["", "https://lab.example.org"])
 def test_a_file_has_no_private_link_that_was_typed_in_the_plan(app, site):
-    room = secrets.token_urlsafe(16)
+    room = "k3_Jd8-xPq0LmZr7TbY2cQ"
     other = "https://school.example/class/operating-systems-2027"
     text = f"""# Join at lab.example.org/join/ACDEFH
 
@@ -173,6 +172,14 @@ def test_a_question_says_whether_next_leads_to_its_answer(app):
         whole, cut = (offline_plan.render_plan_file(plan, each, image_ids={}) for each in (screens, unanswered))
     assert ("then press Next" in whole, "get to this answer" in whole) == (True, False)
     assert ("then press Next" in cut, "get to this answer" in cut) == (False, True)
+
+
+def test_an_opinion_poll_mentions_no_answer(app):
+    with app.app_context():
+        plan = lesson_plans.parse(PLAN.replace("[x] ", ""))
+        html = offline_plan.render_plan_file(plan, presentation.list_screens(plan), image_ids={})
+    assert "What do you think?" in html
+    assert "get to this answer" not in html
 
 
 @pytest.mark.parametrize("site", ["", "https://lab.example.org"])
