@@ -229,3 +229,17 @@ def test_a_time_stays_on_one_line_with_its_unit(open_page, window):
         }"""
     )
     assert len(set(tops)) == 1
+
+
+def test_another_speed_keeps_an_edit_that_has_not_run(open_page):
+    page = open_page("/retries?step=3&skip=1&tab=settings", viewport=PHONE)
+    page.get_by_test_id("play").click()
+    expect(page.get_by_test_id("play")).to_have_text("Pause")
+    page.locator(".settings [name=outage]").fill("9s")
+    page.get_by_test_id("show-log").click()
+
+    page.get_by_label("More options").click()
+    page.get_by_role("group", name="Speed").get_by_role("link").first.click()
+
+    wait_for_stage(page)
+    expect(page.locator(".settings [name=outage]")).to_have_value("9s")

@@ -124,7 +124,7 @@ async function followClick(link) {
   }
   const opensTab = link.matches(".tabs > nav a, .pill a");
   const url = urlOf(link);
-  if (!opensTab) uncoverRun(url);
+  if (!opensTab && !hasEdits()) uncoverRun(url); // Leaving Settings would lose an edit.
   await go(url, { source: link });
   if (opensTab && !rules.hasGoneBackToText(getState())) revealTabs();
 }
