@@ -108,6 +108,34 @@ def test_pause_removes_the_message_and_stops_the_attempts(play):
     assert page.evaluate("requests.length") == 2
 
 
+@pytest.mark.parametrize("network", [{"isDown": True}, {"stepsLeft": 2}], ids=["never connected", "went silent"])
+def test_pause_during_an_outage_shows_play_and_keeps_the_message_until_the_server_answers(play, network):
+    page = play(**network)
+    wait_until(page, "network.isDown && requests.length === 1")
+    expect(page.locator("#step-number")).to_have_text(str(1 + network.get("stepsLeft", 0)))
+    page.clock.run_for(5_000)
+    expect(page.locator("#status")).to_contain_text(LOST)
+    page.evaluate(
+        """() => {
+          const send = fetch;
+          const isBack = new Promise((resolve) => (window.endOutage = resolve));
+          window.fetch = (...request) => isBack.then(() => send(...request));
+        }"""
+    )
+
+    page.get_by_test_id("play").click()
+    page.clock.run_for(10_000)
+
+    expect(page.get_by_test_id("play")).to_have_text("Play")
+    expect(page.locator("#status")).to_contain_text(LOST)
+
+    page.evaluate("endOutage()")
+
+    expect(page.locator("#stage[aria-busy]")).to_have_count(0)
+    expect(page.locator("#status")).to_be_empty()
+    expect(page.get_by_test_id("play")).to_have_text("Play")
+
+
 def test_heartbeats_keep_a_long_step_from_counting_as_silence(play):
     page = play(pace=5_000)
     for _ in range(2):
