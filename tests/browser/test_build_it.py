@@ -201,7 +201,8 @@ def test_a_review_without_a_bug_can_be_completed_after_a_wrong_answer(open_page)
     page.locator("label.added").first.click()
     page.keyboard.press("Enter")
     expect(page.locator("#explanation")).to_contain_text("open the change in the editor and pass the check")
-    expect(page.locator("#result")).to_be_visible(timeout=PYTHON_TIMEOUT_MS)
+    expect(page.locator("#result")).to_be_hidden()  # The explanation doesn't wait for the proof.
+    expect(page.locator("#result")).to_contain_text("survived", timeout=PYTHON_TIMEOUT_MS)
     expect(page.locator(".chip.passed")).to_have_count(0)
 
     page.get_by_role("button", name="Try it in the editor").click()
@@ -274,22 +275,6 @@ def test_step_that_is_still_rendering_gives_way_to_a_new_check_or_to_back(open_p
 
 
 @pytest.mark.slow  # It waits for two full passes of the last round.
-def test_wrong_answer_is_not_solved_by_checking_a_correct_change_again(open_page):
-    review = next(review for review in REVIEWS if not review.bug_lines)
-    page = open_page(f"/build?review={review.number}")
-    page.locator("label.added").first.click()
-    page.get_by_role("button", name="has a bug").click()
-    expect(page.locator("#answer")).to_contain_text("Not quite")
-    expect(page.locator("#result")).to_be_hidden()  # The explanation doesn't wait for the proof.
-    expect(page.locator("#result")).to_contain_text("survived", timeout=PYTHON_TIMEOUT_MS)
-
-    page.get_by_role("button", name="Try it in the editor").click()
-    run_code(page)
-
-    expect(page.locator("#result")).to_have_attribute("data-status", "passed")
-    expect(page.locator(".chip.passed")).to_have_count(0)
-
-
 def test_hostile_stage_cannot_act_as_the_user(open_page):
     page = open_page("/build?round=1")
     posts = []
