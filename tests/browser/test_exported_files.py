@@ -6,7 +6,6 @@ from html import escape
 import pytest
 from browser_helpers import PHONE, expect_newest_log_row
 from playwright.sync_api import expect
-from selenium.webdriver.support.wait import WebDriverWait
 from webdrivers import start_firefox, start_webkit
 
 from lessons.catalog import contents
@@ -213,6 +212,7 @@ def test_a_plans_file_is_a_handout_on_paper_and_without_javascript(export, plan,
 @pytest.mark.parametrize("start", [start_firefox, start_webkit])
 def test_files_work_in_the_other_browsers(start, export, plan):
     from selenium.webdriver import ActionChains, Keys
+    from selenium.webdriver.support.wait import WebDriverWait
 
     with start() as driver:
         driver.set_window_size(900, 600)
