@@ -137,11 +137,12 @@ def test_nginx_gives_up_on_a_hung_instance_which_undoes_nothing_when_it_wakes(tm
 
 def test_nginx_waits_for_every_page_that_can_need_a_worker():
     config = (ROOT / "docs/deploy/nginx.conf").read_text()
-    pattern, timeout_s = re.search(r"location ~ (\S+) {[^}]*proxy_read_timeout (\d+)s", config).groups()
+    locations = re.findall(r"location ~ (\S+) {[^}]*proxy_read_timeout (\d+)s", config)
+    patient = [pattern for pattern, timeout_s in locations if int(timeout_s) > workers.MAX_REQUEST_S]
+    pattern = "|".join(patient)
     paths = ["/teach", "/teach/plans/preview"]  # A plan can contain any run.
     paths += [f"/{scenario.slug}" for scenario in contents.scenarios() if scenario.step_limit > STEP_LIMIT]
 
-    assert int(timeout_s) > workers.MAX_REQUEST_S
     assert [path for path in paths if not re.search(pattern, path)] == []
     assert not re.search(pattern, "/teach/plans/90-minutes/present")
 
