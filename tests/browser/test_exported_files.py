@@ -6,11 +6,11 @@ from html import escape
 import pytest
 from browser_helpers import PHONE, expect_newest_log_row
 from playwright.sync_api import expect
-from webdrivers import start_firefox, start_webkit
 
 from lessons.catalog import contents
 from tests.decks import picture
 from tests.markup import parse_element, parse_html
+from tests.tiers import require_package
 from webapp.cli import main
 
 CRASH = "/redelivery?crash=before-ack"
@@ -209,12 +209,14 @@ def test_a_plans_file_is_a_handout_on_paper_and_without_javascript(export, plan,
         expect(page.locator(".paper-answers + section")).to_contain_text("B. After the work")
 
 
-@pytest.mark.parametrize("start", [start_firefox, start_webkit])
-def test_files_work_in_the_other_browsers(start, export, plan):
+@pytest.mark.parametrize("engine", ["firefox", "webkit"])
+def test_files_work_in_the_other_browsers(engine, export, plan):
+    require_package("selenium")
     from selenium.webdriver import ActionChains, Keys
     from selenium.webdriver.support.wait import WebDriverWait
+    from webdrivers import start_firefox, start_webkit
 
-    with start() as driver:
+    with start_firefox() if engine == "firefox" else start_webkit() as driver:
         driver.set_window_size(900, 600)
 
         def wait_for(selector, text):

@@ -578,14 +578,20 @@ def test_back_to_the_plan_editor_shows_the_saved_plan_or_the_unsaved_text(driver
         wait_for_editor("# edcbaMy class", "Unsaved changes")
 
 
-def test_back_does_not_show_the_restore_link_to_the_next_person(driver, monkeypatch):
+def open_new_plan(driver, server, key):
     from selenium.webdriver import Keys
 
+    driver.get(f"{server.url}/teach/plans/new")
+    find(driver, "#key").send_keys(key, Keys.RETURN)
+    find(driver, "#plan")
+    driver.get(f"{server.url}/teach/plans/new")  # Unlike a form's submission, this waits for the page's scripts.
+
+
+def test_back_does_not_show_the_restore_link_to_the_next_person(driver, monkeypatch):
     key = "the-instructor-key-of-this-test"
     monkeypatch.setenv("QUEUE_LAB_INSTRUCTOR_KEY", key)
     with Server() as server:
-        driver.get(f"{server.url}/teach/plans/new")
-        find(driver, "#key").send_keys(key, Keys.RETURN)
+        open_new_plan(driver, server, key)
         find(driver, "[value=save]").click()
         find(driver, "#save-state.good")
         driver.get(f"{server.url}/teach/sign-out")
@@ -601,13 +607,10 @@ def test_back_does_not_show_the_restore_link_to_the_next_person(driver, monkeypa
 
 
 def test_the_plan_editor_keeps_its_draft_if_the_author_left_during_a_save(driver, monkeypatch):
-    from selenium.webdriver import Keys
-
     key = "the-instructor-key-of-this-test"
     monkeypatch.setenv("QUEUE_LAB_INSTRUCTOR_KEY", key)
     with Server() as server:
-        driver.get(f"{server.url}/teach/plans/new")
-        find(driver, "#key").send_keys(key, Keys.RETURN)
+        open_new_plan(driver, server, key)
         find(driver, "#plan").send_keys("A")
         find(driver, "#plan-form[data-unsaved]")
         driver.execute_script("window.fetch = () => new Promise(() => {})")  # The server never answers.
