@@ -163,7 +163,7 @@ def test_a_vote_survives_a_new_slide_and_is_discarded_only_after_a_question(sign
     editor = open_editor(speaker)
 
     update(editor, PLAN.replace("## Acks", "## Welcome\nHello.\n## Acks\nThink first."))
-    expect(student.get_by_text("Think first.")).to_be_visible()
+    expect(student.get_by_text("Think first.", exact=True)).to_be_visible()
     expect(student.locator("[aria-pressed=true]")).to_contain_text("The worker")
     expect(speaker.locator(".outline li")).to_have_count(2)
     expect(editor.locator("#save-state")).to_have_text("Saved")
@@ -174,11 +174,11 @@ def test_a_vote_survives_a_new_slide_and_is_discarded_only_after_a_question(sign
     editor.once("dialog", lambda dialog: (questions.append(dialog.message), dialog.dismiss()))
     update(editor, reworded, "wasn't updated")
     assert "1 vote on “Who acks?”" in questions[0]
-    expect(student.get_by_text("Who acks?")).to_be_visible()
+    expect(student.get_by_text("Who acks?", exact=True)).to_be_visible()
 
     editor.once("dialog", lambda dialog: dialog.accept())
     update(editor, reworded)
-    expect(student.get_by_text("Who never acks?")).to_be_visible()
+    expect(student.get_by_text("Who never acks?", exact=True)).to_be_visible()
     expect(student.locator("#vote [aria-pressed=true]")).to_have_count(0)
     student.get_by_role("button", name="The queue").click()
     expect(student.locator("[aria-pressed=true]")).to_contain_text("The queue")

@@ -239,7 +239,10 @@ def test_a_waiting_save_is_not_sent_as_another_learner(visit):
 def test_a_save_waits_for_its_own_database_under_a_path_prefix(visit, tmp_path):
     with Server("--prefix", "/lab") as server:
         root = f"{server.url}/lab"
-        page, network = visit(root + QUESTION_PAGE)
+        page, network = visit(f"{root}/glossary")
+        # The first save creates the database. Until then, there is none for a save to belong to.
+        with page.expect_response(lambda response: "/progress/place/" in response.url and response.ok):
+            page.goto(root + QUESTION_PAGE)
         wait_until_saved(page)
         network.go_down()
         key = predict(page)

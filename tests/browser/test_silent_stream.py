@@ -75,7 +75,9 @@ def test_a_silent_stream_is_announced_until_it_resumes_after_its_last_step(play)
     wait_until(page, "requests.length === 2")  # This attempt gets no answer either.
 
     page.evaluate("Object.assign(network, { isDown: false, stepsLeft: 2 })")
-    page.clock.run_for(20_000)
+    for _ in range(20):  # The clock stops at the next attempt, because that stream goes silent too.
+        if page.evaluate("requests.length") == 2:
+            page.clock.run_for(1_000)
 
     expect(page.locator("#step-number")).to_have_text("5")
     expect(page.get_by_test_id("log").locator("li")).to_have_count(5)
