@@ -17,6 +17,7 @@ from playwright.sync_api import Page, ViewportSize, expect
 
 ROOT = Path(__file__).resolve().parents[2]
 CHROMIUM_NAMES = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
+INSTRUCTOR_KEY = "the-instructor-key-of-these-tests"
 TIMEOUT_MS = 15_000
 PYTHON_TIMEOUT_MS = 120_000  # Compiling Pyodide is slow on a busy machine.
 

@@ -6,28 +6,23 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from browser_helpers import Server
+from browser_helpers import INSTRUCTOR_KEY
 from playwright.sync_api import expect
 
-KEY = "correct horse battery staple"
 PLAN = "# Monday\n## Acks\n? Who acks?\n- The queue\n- [x] The worker\n"
 DAY_S = 24 * 3600
 
 
-@pytest.fixture(scope="module")
-def server():
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("QUEUE_LAB_INSTRUCTOR_KEY", KEY)
-        server = Server()
-    with server:
-        yield server
+@pytest.fixture
+def server(hosted_server):
+    return hosted_server
 
 
 @pytest.fixture
 def sign_in(open_page):
     def sign_in(**options):
         page = open_page("/teach", **options)
-        page.locator("[name=key]").fill(KEY)
+        page.locator("[name=key]").fill(INSTRUCTOR_KEY)
         page.keyboard.press("Enter")
         expect(page.get_by_role("heading", name="Write your own")).to_be_visible()
         return page
@@ -108,7 +103,7 @@ def test_a_reports_link_asks_for_the_key_once_the_sign_in_has_run_out(sign_in):
     page.context.clear_cookies(name=re.compile("sign_in|pass"))
 
     page.reload()
-    page.get_by_label("Instructor key").fill(KEY)
+    page.get_by_label("Instructor key").fill(INSTRUCTOR_KEY)
     page.keyboard.press("Enter")
 
     expect(page.get_by_role("link", name="Download CSV")).to_be_visible()

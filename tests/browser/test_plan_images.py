@@ -3,12 +3,11 @@
 import zipfile
 
 import pytest
-from browser_helpers import PHONE, Server
+from browser_helpers import INSTRUCTOR_KEY, PHONE
 from playwright.sync_api import expect
 
 from tests.decks import SVG, make_zip, picture
 
-KEY = "the-instructor-key-of-these-tests"
 TEXT = "# 队列\n\n## A broker\n![Its parts](img/a%20broker.png)\n"
 SEND_FILE = """(text, [type, name, bytes]) => {
   const data = new DataTransfer();
@@ -18,19 +17,15 @@ SEND_FILE = """(text, [type, name, bytes]) => {
 }"""
 
 
-@pytest.fixture(scope="module")
-def server():
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("QUEUE_LAB_INSTRUCTOR_KEY", KEY)
-        server = Server()
-    with server:
-        yield server
+@pytest.fixture
+def server(hosted_server):
+    return hosted_server
 
 
 @pytest.fixture
 def page(open_page):
     page = open_page("/teach", errors=("400", "sandboxed"))
-    page.request.post("/teach/sign-in", form={"key": KEY})
+    page.request.post("/teach/sign-in", form={"key": INSTRUCTOR_KEY})
     page.reload()
     return page
 

@@ -4,20 +4,15 @@ import re
 from contextlib import contextmanager
 
 import pytest
-from browser_helpers import PHONE, Server, delayed_network
+from browser_helpers import INSTRUCTOR_KEY, PHONE, delayed_network
 from playwright.sync_api import expect
 
-KEY = "the-instructor-key-of-these-tests"
 OTHER_TEXT = "# From another tab\n\n## A slide\n"
 
 
-@pytest.fixture(scope="module")
-def server():
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("QUEUE_LAB_INSTRUCTOR_KEY", KEY)
-        server = Server()
-    with server:
-        yield server
+@pytest.fixture
+def server(hosted_server):
+    return hosted_server
 
 
 @pytest.fixture
@@ -39,7 +34,7 @@ def page(teach_page):
 
 
 def sign_in(page):
-    page.request.post("/teach/sign-in", form={"key": KEY})
+    page.request.post("/teach/sign-in", form={"key": INSTRUCTOR_KEY})
 
 
 def button(page, name):
@@ -140,7 +135,7 @@ def reopen_after_signing_in_again(page):
     page.context.clear_cookies(name=re.compile("sign_in"))
     open_tab(page, "/teach")
     page.reload()
-    page.locator("#key").fill(KEY)
+    page.locator("#key").fill(INSTRUCTOR_KEY)
     press(page, "Sign in")
     return page
 
@@ -425,7 +420,7 @@ def test_signing_in_again_in_another_tab_leaves_the_refused_text_ready_to_save(p
     button(page, "Save").click()
     expect(page.get_by_role("alert")).to_contain_text("Sign in on the Teach page in another tab, then save again here.")
     other = open_tab(page, "/teach")
-    other.locator("#key").fill(KEY)
+    other.locator("#key").fill(INSTRUCTOR_KEY)
     press(other, "Sign in")
 
     save(page)
@@ -442,7 +437,7 @@ def test_signing_out_of_your_own_computer_closes_the_editor_and_keeps_its_draft(
 
     sign_out(other, "My own computer")
 
-    page.locator("#key").fill(KEY)
+    page.locator("#key").fill(INSTRUCTOR_KEY)
     press(page, "Sign in")
     expect_editor(page, draft, "Unsaved changes")
 
@@ -469,7 +464,7 @@ def test_a_shared_computer_forgets_plans_and_drafts_and_its_link_restores_the_pl
 
     home = open_page(link)
     assert violations(home) == []
-    home.get_by_label("Instructor key").fill(KEY)
+    home.get_by_label("Instructor key").fill(INSTRUCTOR_KEY)
     press(home, "Restore")
     expect(home.locator("main")).to_contain_text("Saved secret")
     home.go_back()
@@ -642,7 +637,7 @@ def test_starting_a_class_from_the_teach_page_shows_the_plans_mistakes(page):
 
 def test_saving_and_a_conflict_work_without_javascript(open_page):
     page = open_page("/teach/plans/new", js=False, errors=("409",))
-    page.locator("#key").fill(KEY)
+    page.locator("#key").fill(INSTRUCTOR_KEY)
     press(page, "Sign in")
     press(page, "Save")
     save_from_another_computer(page, page.url)
@@ -662,7 +657,7 @@ def test_a_presentation_whose_sign_in_has_run_out_asks_for_the_key_and_returns_t
     page.context.clear_cookies()
 
     page.keyboard.press("PageDown")
-    page.get_by_label("Instructor key").fill(KEY)
+    page.get_by_label("Instructor key").fill(INSTRUCTOR_KEY)
     press(page, "Sign in")
 
     expect(page.locator("#position")).to_contain_text("3 of")
