@@ -20,8 +20,8 @@ from lessons.authoring.process_values import salted_hash, simulate_clock_or_os
 
 FILENAME = "exercise.py"
 MODULE_NAME = "exercise"
-RESTART_GAP_S = 90_061
-"""A day, an hour, a minute and a second, so that a key made from any part of the time changes in the next process."""
+RESTART_GAP_S = 465 * 86_400 + 3_661
+"""A year, 100 days, an hour, a minute and a second, so that every part of the time changes in the next process."""
 SKIPS_BLOCK = "__skips_block__"
 GUARD_EXIT = "__guard_exit__"
 
