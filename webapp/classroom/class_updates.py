@@ -14,13 +14,19 @@ from webapp.classroom.repository.rooms import Room
 from webapp.classroom.repository.saved_plans import SavedPlan
 from webapp.db.extension import get_database
 
+KEEP_PREFIX = "keep-"
+
 
 @dataclass(frozen=True)
 class Loss:
-    """Results or slides that an update would discard. The instructor agrees to that by sending the `id` back."""
+    """Results or slides that an update would discard. The instructor agrees to that by sending the `id` back.
+
+    Votes that may still be valid also have a `keep_id`, which the instructor can send instead.
+    """
 
     id: str
     description: str
+    keep_id: str = ""
 
 
 class UnconfirmedLossError(Exception):
@@ -56,20 +62,19 @@ def list_classes(plan_id: str, title: str) -> list[ListedClass]:
     return listed
 
 
-def update_class(room_id: str, saved: SavedPlan, plan: Plan, accepted_losses: Collection[str]) -> None:
+def update_class(room_id: str, saved: SavedPlan, plan: Plan, choices: Collection[str]) -> None:
     """Give a class the `plan` that was parsed from `saved`, whose link then continues the class.
 
+    `choices` has an `id` or a `keep_id` for each `Loss` that the instructor has been asked about.
     Raises NotFound, Forbidden, UnconfirmedLossError, and Conflict if the class has ended or `saved` is out of date.
     """
     earlier = service.get_room(room_id)
     if not auth.may_control(earlier):
         raise Forbidden("Only the instructor of this class can update it. Continue the class on this computer first.")
     matches = match_items(earlier.plan.items, plan.items)  # This is the slow part, so votes don't wait for it.
-    replaced_keys = [
-        earlier.plan.key_of(before)
-        for before, after in matches.items()
-        if not is_correction(earlier.plan.items[before], plan.items[after])
-    ]
+    replaced = {
+        before for before, after in matches.items() if not is_correction(earlier.plan.items[before], plan.items[after])
+    }
     image_ids = plan_images.find_for_text(saved.text, saved.id)
     with get_database().transaction(write=True) as connection:
         room = rooms.find_to_change(connection, room_id, service.now())
@@ -79,17 +84,20 @@ def update_class(room_id: str, saved: SavedPlan, plan: Plan, accepted_losses: Co
         if not is_same_room or saved_plans.find(connection, saved.id) != saved:
             raise Conflict("The class or the plan has just been changed in another window, so nothing was updated.")
         votes = item_results.count_votes(connection, room.id)
-        change = plan_changes.carry_over(room.plan, room.state, plan, matches, votes)
+        vouched_keys = {key for key in votes if f"{KEEP_PREFIX}{key}" in choices}
+        change = plan_changes.carry_over(room.plan, room.state, plan, matches, votes, vouched_keys)
         losses = list(_find_losses(room.plan, change, votes, item_results.count_workers(connection, room.id)))
         if room.saved_plan_id != saved.id:
             losses[:0] = _find_replaced_content(room.plan, plan, images.list_for_room(connection, room.id), image_ids)
-        if any(loss.id not in accepted_losses for loss in losses):
+        if any(loss.id not in choices for loss in losses):
             raise UnconfirmedLossError(losses)
         item_results.keep_votes(connection, room.id, change.same_polls)
         item_results.keep_statuses(connection, room.id, {key: change.new_keys[key] for key in change.same_work})
         item_results.keep_times(connection, room.id, change.new_keys)
         rooms.save_plan(connection, room.id, change.plan, change.state, saved.id)
-        shown_screens.forget(connection, room.id, replaced_keys)
+        if room.state.is_in_item and room.plan.items[room.state.item].url == plan.items[change.state.item].url:
+            replaced.discard(room.state.item)  # The class is looking at the change.
+        shown_screens.forget(connection, room.id, map(room.plan.key_of, replaced))
         shown_screens.record(connection, room.id, change.plan, change.state)
         images.set_for_room(connection, room.id, image_ids)
     service.get_broadcaster().publish(room.id, room.version + 1)
@@ -104,7 +112,11 @@ def _find_losses(
         reason = "which has changed" if key in change.new_keys else "which is no longer in the plan"
         if item.question and key in votes and key not in change.same_polls:
             question = Markup(item.question.html).striptags()
-            yield Loss(f"votes-{key}", f"{_count(votes[key], 'vote')} on “{question}” ({item.title}), {reason}")
+            description = f"{_count(votes[key], 'vote')} on “{question}” ({item.title})"
+            if key in change.doubtful_polls:
+                yield Loss(f"votes-{key}", f"{description}, whose slide has changed", f"{KEEP_PREFIX}{key}")
+            else:
+                yield Loss(f"votes-{key}", f"{description}, {reason}")
         if key in workers and key not in change.same_work:
             students = _count(workers[key], "student")
             yield Loss(f"work-{key}", f"The progress of {students} in the work period “{item.title}”, {reason}")

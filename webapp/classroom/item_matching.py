@@ -1,7 +1,7 @@
 """Work out which item of an edited plan is which item of the earlier one. A plan's text gives its items no IDs."""
 
 import re
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable, Hashable, Sequence
 from difflib import SequenceMatcher
 from functools import cache
@@ -9,6 +9,7 @@ from functools import cache
 from webapp.classroom.models import PlanItem
 
 MIN_SIMILARITY = 0.5
+MAX_CORRECTED_TRIGRAMS = 15  # A typo changes three, and a new word one for each letter.
 MAX_CANDIDATES = 12  # An edited item is compared with this many others, so that the work grows linearly.
 MARKUP = re.compile(r"<(?!img )[^>]*>")  # An image is part of what a slide says.
 
@@ -57,7 +58,7 @@ def match_items(old: Sequence[PlanItem], new: Sequence[PlanItem]) -> dict[int, i
 
 
 def is_same_question(old: PlanItem, new: PlanItem) -> bool:
-    """Return whether votes on one item's question also answer the other's.
+    """Return whether votes on one item's question can also answer the other's. See also `is_asked_alike`.
 
     The wording, the options and the run must be the same. The options' order and the right answer may differ. A
     question can refer to its slide's text, as "Is this safe?" does, so that text must not have been replaced.
@@ -69,14 +70,24 @@ def is_same_question(old: PlanItem, new: PlanItem) -> bool:
     return not (before and after) or _similarity(_trigrams(before), _trigrams(after)) >= MIN_SIMILARITY
 
 
+def is_asked_alike(old: PlanItem, new: PlanItem) -> bool:
+    """Return whether students see exactly the same beside two questions that `is_same_question` has accepted.
+
+    If not, only the instructor can tell a corrected typo from another subject, such as two lines of code swapped.
+    """
+    if old.url and old.question and new.question:  # A run's title and text wait for the answer.
+        return old.question.asked_at == new.question.asked_at
+    return (old.title, old.html) == (new.title, new.html)
+
+
 def is_correction(old: PlanItem, new: PlanItem) -> bool:
-    """Return whether a class that saw one item has, in effect, seen the other: the same run, or much the same text."""
-    if old.question or new.question:
-        return is_same_question(old, new)
-    if old.url or new.url:
-        return old.url == new.url
-    before, after = (_trigrams(f"{item.title} {item.html}") for item in (old, new))
-    return _similarity(before, after) >= MIN_SIMILARITY
+    """Return whether a class that saw one item has, in effect, seen the other: at most a word or two is new."""
+    if old.url != new.url:
+        return False
+    if (old.title, old.html) == (new.title, new.html):
+        return True
+    before, after = (Counter(_list_trigrams(f"{item.title} {item.html}")) for item in (old, new))
+    return (after - before).total() <= min(MAX_CORRECTED_TRIGRAMS, after.total() / 2)
 
 
 def _shares_only_question(old: PlanItem, new: PlanItem) -> bool:
@@ -135,10 +146,14 @@ def _nearest(indexes: list[int], target: int) -> list[int]:
 
 
 def _trigrams(html: str) -> set[str]:
+    return set(_list_trigrams(html))
+
+
+def _list_trigrams(html: str) -> list[str]:
     """Return every run of three characters. Unlike words, these survive a typo and need no spaces between words."""
     text = " ".join(MARKUP.sub("", html).casefold().split())
     text = f"  {text}  "
-    return {text[start : start + 3] for start in range(len(text) - 2)}
+    return [text[start : start + 3] for start in range(len(text) - 2)]
 
 
 def _similarity(first: set[str], second: set[str]) -> float:

@@ -10,7 +10,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 
 from webapp.classroom.flow import State
-from webapp.classroom.item_matching import is_same_question
+from webapp.classroom.item_matching import is_asked_alike, is_same_question
 from webapp.classroom.models import Plan, PlanItem
 
 POLL_PHASES = ("voting", "closed", "results")
@@ -21,7 +21,8 @@ class Change:
     """A class's new plan and state, and what becomes of its results, by their old keys.
 
     `new_keys` has each item that is still in the plan. `same_polls` are the keys whose votes stay valid, which never
-    change, and `same_work` are those whose work period's counts do.
+    change, and `same_work` are those whose work period's counts do. `doubtful_polls` lose their votes only because
+    the instructor hasn't vouched for them.
     """
 
     plan: Plan
@@ -29,17 +30,33 @@ class Change:
     new_keys: dict[int, int]
     same_polls: set[int]
     same_work: set[int]
+    doubtful_polls: set[int]
 
 
-def carry_over(old: Plan, state: State, new: Plan, matches: Mapping[int, int], voted_keys: Collection[int]) -> Change:
-    """Return the change from one plan to another. `matches` is from `match_items`, and `voted_keys` have votes."""
+def carry_over(
+    old: Plan,
+    state: State,
+    new: Plan,
+    matches: Mapping[int, int],
+    voted_keys: Collection[int],
+    vouched_keys: Collection[int] = (),
+) -> Change:
+    """Return the change from one plan to another. `matches` is from `match_items`, and `voted_keys` have votes.
+
+    The instructor has said that the questions of `vouched_keys` mean the same, although their slides have changed.
+    """
     items = list(new.items)
     kept: dict[int, int] = {}  # The matches that keep their keys.
+    doubtful = set()
     for before, after in matches.items():
         if not is_same_question(old.items[before], items[after]):
             continue
+        key = old.key_of(before)
+        if key in voted_keys and key not in vouched_keys and not is_asked_alike(old.items[before], items[after]):
+            doubtful.add(key)
+            continue
         is_open = state.phase == "voting" and state.item == before
-        if is_open or before in state.polls or old.key_of(before) in voted_keys:
+        if is_open or before in state.polls or key in voted_keys:
             items[after] = _keep_letters(old.items[before], items[after])
         if _option_texts(old.items[before]) == _option_texts(items[after]):
             kept[before] = after
@@ -64,6 +81,7 @@ def carry_over(old: Plan, state: State, new: Plan, matches: Mapping[int, int], v
         same_work={
             old.key_of(before) for before, after in matches.items() if old.items[before].task == items[after].task
         },
+        doubtful_polls=doubtful,
     )
 
 

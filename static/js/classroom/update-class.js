@@ -7,6 +7,9 @@ import { post } from "./requests.js";
 const TIMEOUT_MS = 60_000;
 const NO_ANSWER = "The server didn't answer, so the class may not be updated. It's safe to try again.";
 const HAS_MISTAKES = "The plan is saved, but the class can't use it until you fix the mistakes that the preview lists.";
+const HOW_TO_DECIDE = "Press OK if the question still means the same, or Cancel if it's now a different question.";
+
+const toList = (/** @type {string[]} */ lines) => lines.map((line) => `• ${line}`).join("\n");
 
 /**
  * Save and update, asking first if that would discard anything. Resolves to what to tell the instructor.
@@ -22,8 +25,11 @@ async function update(url) {
     const { data } = await post(url, fields, { timeoutMs: TIMEOUT_MS, multipart: true });
     if (data.problems?.[0].field.startsWith("line ")) return HAS_MISTAKES;
     if (!data.losses?.length) return data.message;
-    const losses = data.losses.map((/** @type {string} */ loss) => `• ${loss}`).join("\n");
-    if (!confirm(`${data.message}\n\n${losses}\n\nUpdate the class anyway?`)) {
+    if (data.keep && confirm(`Keep these votes?\n\n${toList(data.doubts)}\n\n${HOW_TO_DECIDE}`)) {
+      fields.discard = data.keep;
+      continue;
+    }
+    if (!confirm(`${data.message}\n\n${toList(data.losses)}\n\nUpdate the class anyway?`)) {
       return "The class wasn't updated, and it keeps all its results.";
     }
     fields.discard = data.discard;

@@ -159,6 +159,52 @@ def test_votes_are_discarded_only_once_the_instructor_has_agreed(voting, slides,
             assert not connection.execute(f"SELECT 1 FROM {table} WHERE room_id = ?", (voting.id,)).fetchall()
 
 
+SAFE = "? Is this safe?\n- Yes\n- [x] No"
+RUN = "## Crash\n<!-- /redelivery?step={} -->\n" + SAFE
+
+
+def start_with_a_vote(app, *slides):
+    classroom = EditedClass(app, *slides)
+    classroom.advance_to("voting")
+    classroom.vote(classroom.join(), "A")
+    return classroom
+
+
+@pytest.mark.parametrize(
+    ("slide", "edited"),
+    [
+        (f"## Ack first\n{SAFE}", f"## The outbox\n{SAFE}"),
+        (f"## Quiz\n`send(); ack()`\n\n{SAFE}", f"## Quiz\n`ack(); send()`\n\n{SAFE}"),
+        (f"## Quiz\n{SAFE}", f"## Quiz\n`ack(); send()`\n\n{SAFE}"),
+        (RUN.format("first-receipt"), RUN.format("crash")),
+    ],
+    ids=["title", "similar text", "new text", "step"],
+)
+def test_the_instructor_decides_whether_votes_still_count_on_a_changed_slide(app, slide, edited):
+    for choice, voted in (("keep", "1 voted"), ("discard", "0 voted")):
+        classroom = start_with_a_vote(app, slide)
+
+        asked = classroom.update(edited)
+
+        assert asked.status_code == 409
+        assert classroom.update(edited, discard=asked.json[choice]).status_code == 200
+        assert (classroom.room.state.phase, count_voted(classroom)) == ("voting", voted)
+
+
+def test_keeping_one_questions_votes_does_not_discard_anothers_without_asking(app):
+    classroom = start_with_a_vote(app, QUESTION, OTHER_QUESTION)
+    classroom.post("move", item=1, version=classroom.room.version)
+    classroom.press()
+    classroom.vote(classroom.join(), "A")
+    edited = OTHER_QUESTION.replace("Leases", "Timeouts")
+
+    again = classroom.update(edited, discard=classroom.update(edited).json["keep"])
+
+    assert again.json["losses"] == ["1 vote on “Who acks?” (Acks), which is no longer in the plan"]
+    assert classroom.update(edited, discard=again.json["discard"]).status_code == 200
+    assert count_voted(classroom) == "1 voted"
+
+
 def test_agreeing_does_not_cover_votes_that_came_in_on_another_question(voting):
     voting.update(WELCOME, QUESTION, OTHER_QUESTION)
     asked = voting.update(WELCOME)

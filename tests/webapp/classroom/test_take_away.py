@@ -220,6 +220,46 @@ def test_an_update_corrects_what_was_shown_but_does_not_replace_it(app):
     assert "unique key" in classroom.page("class.html")
 
 
+RUN = "## A run\n<!-- /redelivery -->"
+LEASE = "## Leases\nA lease hides a job from the other workers for a while. What happens when it expires?"
+
+
+@pytest.mark.usefixtures("clock")
+@pytest.mark.parametrize(
+    ("slide", "edited"),
+    [
+        (RUN, f"{RUN}\nUse a unique key."),
+        (RUN, RUN.replace("A run", "Use a unique key")),
+        (LEASE, f"{LEASE} Use a unique key."),
+        (f"{LEASE}\n\n? Twice?\n- [x] Yes\n- No", f"{LEASE} Use a unique key.\n\n? Twice?\n- [x] Yes\n- No"),
+        (f"{RUN}\n? Twice?\n- [x] Yes\n- No", f"{RUN}\nUse a unique key.\n\n? Twice?\n- [x] Yes\n- No"),
+    ],
+    ids=["under a run", "a run's title", "on a slide", "above a question", "an explanation"],
+)
+def test_text_that_is_added_to_a_past_slide_stays_out_until_it_is_shown(app, slide, edited):
+    classroom = EditedClass(app, slide)
+    classroom.advance_to("wrap_up")
+
+    assert classroom.update(edited).status_code == 200
+
+    assert screens_of(classroom) == []
+    jump(classroom, 0)
+    classroom.advance_to("wrap_up")
+    assert "unique key" in classroom.page("class.html")
+
+
+@pytest.mark.usefixtures("clock")
+def test_the_run_on_the_screen_keeps_its_earlier_steps_when_it_gets_text(app):
+    classroom = EditedClass(app, RUN)
+    for _ in range(3):
+        classroom.press()
+    shown = screens_of(classroom)
+
+    classroom.update(f"{RUN}\nUse a unique key.")
+
+    assert (screens_of(classroom), len(shown)) == (shown, 3)
+
+
 def test_a_crash_vote_has_the_crash_that_the_class_chose_and_then_the_answer(app, open_class):
     with app.test_request_context():
         text = plan_library.read_text("30-minutes")
