@@ -157,7 +157,9 @@ def test_a_vote_survives_a_new_slide_and_is_discarded_only_after_a_question(sign
     expect(speaker.locator(".voted b")).to_have_text("1 voted")
     editor = open_editor(speaker)
 
-    update(editor, PLAN.replace("## Acks", "## Welcome\nHello.\n## Acks\nThink first."))
+    with editor.expect_event("dialog", lambda dialog: dialog.message.startswith("Keep these votes?")):
+        editor.once("dialog", lambda dialog: dialog.accept())
+        update(editor, PLAN.replace("## Acks", "## Welcome\nHello.\n## Acks\nThink first."))
     expect(student.get_by_text("Think first.", exact=True)).to_be_visible()
     expect(student.locator("[aria-pressed=true]")).to_contain_text("The worker")
     expect(speaker.locator(".outline li")).to_have_count(2)
