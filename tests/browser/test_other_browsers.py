@@ -475,6 +475,16 @@ def test_playing_follows_the_log_unless_the_reader_has_scrolled_it_up(driver, se
     assert log.get_property("scrollTop") == pytest.approx(scrolled_to_px or end, abs=2)
 
 
+def test_an_announcement_does_not_undo_a_scroll_whose_event_is_still_to_come(driver, server):
+    driver.set_window_size(1366, 800)
+    driver.get(f"{server.url}/retries?step=last")
+    log = find(driver, ".follows-logs .panel-log")
+
+    driver.execute_script("arguments[0].scrollTop = 100; document.getElementById('announcer').append('Done.')", log)
+
+    assert log.get_property("scrollTop") == pytest.approx(100, abs=2)
+
+
 def test_selenium_reads_every_row_of_a_scrolled_log(driver, server):
     driver.set_window_size(1366, 800)
     for url in (

@@ -25,13 +25,23 @@ function followLogs() {
   }
 }
 
-/** Safari lays out a changed page in several passes. A log is taller in the first, which scrolls it up. Undo that. */
-function restorePositions() {
-  for (const [log, { top }] of logs) if (log.scrollTop < top) log.scrollTop = top;
+/**
+ * Safari lays out a changed stage in several passes. A log is taller in the first, which scrolls it up. Undo that.
+ * After a change elsewhere, such as an announcement, it's the reader who has scrolled up.
+ * @param {MutationRecord[]} changes
+ */
+function restorePositions(changes) {
+  for (const [log, { top }] of logs) {
+    const isChanged = changes.some(({ target }) => target.contains(log) || log.closest("#stage")?.contains(target));
+    if (isChanged && log.scrollTop < top) log.scrollTop = top;
+  }
 }
 
-/** Bring the list of logs up to date with the page, and follow them. */
-function findLogs() {
+/**
+ * Bring the list of logs up to date with the page, and follow them.
+ * @param {MutationRecord[]} changes
+ */
+function findLogs(changes) {
   const found = Array.from(document.querySelectorAll(".panel-log"));
   for (const panel of logs.keys()) {
     if (found.includes(panel)) continue;
@@ -44,7 +54,7 @@ function findLogs() {
     log.addEventListener("scroll", followLogs);
     for (const box of [log, ...Array.from(log.children)]) resizes.observe(box);
   }
-  restorePositions();
+  restorePositions(changes);
   followLogs();
 }
 
@@ -59,7 +69,7 @@ function takeOver() {
   const offsets = Array.from(document.querySelectorAll(".panel-log"), (log) => ({ log, offset: log.scrollTop }));
   document.documentElement.classList.add("follows-logs");
   new MutationObserver(findLogs).observe(document.body, { childList: true, subtree: true });
-  findLogs();
+  findLogs([]);
   for (const { log, offset } of offsets) log.scrollTop += offset;
   followLogs();
   document.addEventListener("htmx:before:swap", followLogs); // The reader's latest scroll event may still be to come.
