@@ -1,14 +1,14 @@
 """Serves static files at URLs that contain a content hash, so browsers can cache them for a year.
 
-Files are read once, at startup. In our own scripts and stylesheets, relative references such as "./keyboard.js" are
-rewritten to hashed URLs, and stylesheets are compiled (see stylesheets.py). Files in vendor/ are served unchanged, and
-the build precompresses them (x.js.br, x.js.gz). Other files are compressed when they are first requested.
+Files are read once, at startup. Our own scripts and stylesheets are joined with their imports (see scripts.py and
+stylesheets.py), and their other relative references, such as "./worker.mjs", are rewritten to hashed URLs. Files in
+vendor/ are served unchanged, and the build precompresses them (x.js.br, x.js.gz). Other files are compressed when they
+are first requested.
 """
 
 import gzip
 import hashlib
 import posixpath
-import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -19,11 +19,11 @@ import brotli
 from flask import Flask, Response, abort, request
 
 from webapp.http.compression import MIN_COMPRESSED_BYTES, is_compressible
+from webapp.http.scripts import RELATIVE_REFERENCE, join_modules, relative_reference, resolve_reference
 from webapp.http.stylesheets import compile_stylesheet
 from webapp.http.urls import link
 
 ENCODING_SUFFIXES = {"br": ".br", "gzip": ".gz"}  # In order of preference.
-RELATIVE_REFERENCE = re.compile(r"""(?<=["'(])\.{1,2}/[\w./-]+\.\w+(?=["')?#])""")
 
 MIME_TYPES = MimeTypes()  # Ignores the system's table, which on Windows can map .js to text/plain.
 MIME_TYPES.add_type("text/javascript", ".js")
@@ -102,10 +102,17 @@ def load(folder: Path) -> dict[str, Asset]:
     def precompressed(name: str) -> dict[str, bytes]:
         return {coding: files[name + suffix] for coding, suffix in ENCODING_SUFFIXES.items() if name + suffix in files}
 
-    def read_stylesheet(name: str) -> str:
-        directory, filename = posixpath.split(name)
+    def read(name: str) -> str:
+        if name not in files:
+            raise ValueError(f"broken import: {_missing_file_message(name)}")
         # Some editors start a file with a byte order mark, which would break a rule in the middle of joined files.
-        return compile_stylesheet(filename, lambda sibling: (folder / directory / sibling).read_text("utf-8-sig"))
+        return files[name].decode("utf-8-sig")
+
+    def read_with_imports(name: str) -> str:
+        directory, filename = posixpath.split(name)
+        if name.endswith(".css"):
+            return compile_stylesheet(filename, lambda sibling: read(posixpath.join(directory, sibling)))
+        return join_modules(name, read) if name.endswith(".js") else read(name)
 
     def add(name: str, importers: tuple[str, ...] = ()) -> Asset:
         """Add a file, after the files that it refers to. `importers` is the chain of files that led to it."""
@@ -116,18 +123,16 @@ def load(folder: Path) -> dict[str, Asset]:
         if name not in assets:
             body = files[name]
             if name.endswith((".js", ".mjs", ".css")) and not name.startswith("vendor/"):
-                text = read_stylesheet(name) if name.endswith(".css") else body.decode()
-                # The hash covers the rewritten references, so changing a file also changes its importers' URLs.
+                text = read_with_imports(name)
+                # The hash covers the rewritten references, so changing a file also changes the URLs of its users.
                 body = RELATIVE_REFERENCE.sub(lambda match: rewrite(match[0], name, importers), text).encode()
             assets[name] = _create_asset(name, body, precompressed(name))
         return assets[name]
 
     def rewrite(reference: str, name: str, importers: tuple[str, ...]) -> str:
         """Return the hashed form of a relative reference in the file `name`."""
-        directory = posixpath.dirname(name) or "."
-        target = add(posixpath.normpath(posixpath.join(directory, reference)), (*importers, name))
-        relative = posixpath.relpath(target.path, directory)
-        return relative if relative.startswith("../") else f"./{relative}"
+        target = add(resolve_reference(reference, name), (*importers, name))
+        return relative_reference(target.path, posixpath.dirname(name))
 
     for name in names:
         add(name)

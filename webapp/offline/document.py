@@ -24,7 +24,7 @@ def render_document(
     scripts = {
         "site": inline_assets.read_text("js/lib/site.js"),
         "htmx": inline_assets.read_text("vendor/htmx/htmx.js"),
-        "module": inline_assets.bundle_module(module),
+        "module": inline_assets.read_text(module),
     }
     policy = (
         f"default-src 'none'; script-src {' '.join(map(_hash, scripts.values()))}; style-src {_hash(style)}; "

@@ -1,15 +1,12 @@
 """Turn the site's stylesheets, fonts and scripts into text that can stand inside a page."""
 
 import base64
-import posixpath
 import re
 
 from flask import current_app
 
-from webapp.http.assets import RELATIVE_REFERENCE, Asset
-
-_IMPORT = re.compile(r'^import (?:(\{[^}]*\}) from )?"(.+?)";', re.MULTILINE)
-_EXPORT = re.compile(r"^export (?=(?:async )?(?:function|const|class) (\w+))", re.MULTILINE)
+from webapp.http.assets import Asset
+from webapp.http.scripts import RELATIVE_REFERENCE, resolve_reference
 
 
 def to_data_url(media_type: str, data: bytes) -> str:
@@ -38,32 +35,10 @@ def inline_stylesheet(name: str) -> str:
     return RELATIVE_REFERENCE.sub(embed, _decode(sheet))
 
 
-def bundle_module(name: str) -> str:
-    """Return a module and all that it imports as one script. A page that is opened from disk can't import anything.
-
-    The modules may use `import { a, b as c } from`, a bare `import`, and `export` before a function, const or class.
-    """
-    bundled: dict[str, str] = {}
-
-    def add(module: Asset) -> None:
-        def replace_import(match: re.Match[str]) -> str:
-            imported = _follow(module, match[2])
-            if imported.path not in bundled:
-                add(imported)
-            return f'const {match[1].replace(" as ", ": ")} = modules["{imported.path}"];' if match[1] else ""
-
-        source = _IMPORT.sub(replace_import, _decode(module))
-        body = f"{_EXPORT.sub('', source)}\nreturn {{ {', '.join(_EXPORT.findall(source))} }};"
-        bundled[module.path] = f'modules["{module.path}"] = (() => {{\n{body}\n}})();'
-
-    add(get_asset(name))
-    return "\n".join(["const modules = {};", *bundled.values()])
-
-
 def _decode(asset: Asset) -> str:
     return asset.body.decode().replace("\r\n", "\n")
 
 
 def _follow(source: Asset, reference: str) -> Asset:
-    path = posixpath.normpath(posixpath.join(posixpath.dirname(source.path), reference))
+    path = resolve_reference(reference, source.path)
     return next(asset for asset in current_app.extensions["assets"].values() if asset.path == path)

@@ -6,14 +6,15 @@ from flask import Flask
 
 from webapp.http import assets
 
-SCRIPT = 'import "./lib/dom.js";\n// A comment.\nconst text = `a  =  b\n    // not a comment`;\n' + "run();\n" * 100
+CODE = "// A comment.\nconst text = `a  =  b\n    // not a comment`;\n" + "run();\n" * 100
 
 
 @pytest.fixture
 def folder(tmp_path):
     files = {
-        "main.js": SCRIPT,
-        "lib/dom.js": "export {};",
+        "main.js": f'import "./lib/dom.js";\n{CODE}',
+        "lib/dom.js": 'export const worker = new URL("./worker.mjs", import.meta.url);',
+        "lib/worker.mjs": "work();",
         "vendor/lib.js": 'import "./missing.js";' * 50,
         "vendor/lib.js.br": "precompressed",
         "vendor/lib.zip": "stored" * 100,
@@ -38,17 +39,19 @@ def url(app):
     return app.jinja_env.globals["asset"]
 
 
-def test_script_is_served_unchanged_except_for_hashed_imports(client, url):
+def test_script_is_served_with_its_imports_and_with_hashed_references(client, url):
     response = client.get(url("main.js"))
 
-    assert response.text == SCRIPT.replace("/lib/dom.js", url("lib/dom.js").removeprefix("/static"))
+    assert CODE in response.text
+    assert f'new URL(".{url("lib/worker.mjs").removeprefix("/static")}", import.meta.url)' in response.text
     assert response.mimetype == "text/javascript"
     assert response.cache_control.immutable
 
 
-def test_changing_a_file_changes_the_url_of_its_importer(folder):
+@pytest.mark.parametrize("name", ["lib/dom.js", "lib/worker.mjs"])
+def test_changing_a_file_changes_the_url_of_its_importer(folder, name):
     before = assets.load(folder)["main.js"].href
-    (folder / "lib/dom.js").write_text("export const changed = true;")
+    (folder / name).write_text("export const changed = true;")
 
     assert assets.load(folder)["main.js"].href != before
 
@@ -88,7 +91,15 @@ def test_only_hashed_urls_are_served(client, path):
     assert client.get(f"/static/{path}").status_code == 404
 
 
-@pytest.mark.parametrize(("source", "message"), [('import "./gone.js";', "gone.js"), ('import "../main.js";', "circ")])
+@pytest.mark.parametrize(
+    ("source", "message"),
+    [
+        ('import "./gone.js";', "gone.js"),
+        ('fetch("./gone.json");', "gone.json"),
+        ('import "../main.js";', "circular"),
+        ('fetch("../main.js");', "circular"),
+    ],
+)
 def test_broken_and_circular_references_fail_at_startup(folder, source, message):
     (folder / "lib/dom.js").write_text(source)
 

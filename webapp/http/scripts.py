@@ -1,0 +1,103 @@
+"""Joins a JavaScript module with all that it imports, so that a browser needs one request for it.
+
+Over HTTP/1.1, a browser fetches six files at a time, and a page that is opened from disk can't import any.
+
+Each module becomes a function that returns its exports. A page keeps the results by file name, so a module that several
+of its scripts contain still runs once. An importer gets an export's value, so `export let` isn't supported.
+"""
+
+import posixpath
+import re
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import cache
+
+# The pattern starts with the dot, because the search is much faster with a literal first character.
+RELATIVE_REFERENCE = re.compile(r"""\.(?<=["'(]\.)\.?/[\w./-]+\.\w+(?=["')?#])""")
+
+_STATEMENT = re.compile(r"^(?:import|export)[ {].*", re.MULTILINE)
+_IMPORT = re.compile(r'^(import|export) (?:(\{[^}]*\}|\* as \w+|\w+) from )?"(\.[^"]+)";', re.MULTILINE)
+_EXPORT = re.compile(r"^export (?=(?:async function|function|class|const) (\w+|\{[\w\s,]+\}))", re.MULTILINE)
+_REGISTRY = 'const $modules = (globalThis[Symbol.for("modules")] ??= {});'
+
+
+@dataclass(frozen=True)
+class _Module:
+    definition: str
+    imports: tuple[tuple[str, frozenset[str]], ...]  # Each imported file, with the names that are taken from it
+    exports: frozenset[str]
+
+
+def join_modules(name: str, read: Callable[[str], str]) -> str:
+    """Return a script, after the modules that it imports. `read` returns a file's text, by its path in static/.
+
+    Files in vendor/ are still imported. Raises ValueError for an import or export that can't work.
+    """
+    if not _STATEMENT.search(read(name)):
+        return read(name)
+    folder = posixpath.dirname(name)
+    modules: dict[str, _Module] = {}
+    libraries: dict[str, str] = {}
+
+    def add(path: str, importers: tuple[str, ...]) -> _Module:
+        if path in importers:
+            raise ValueError(f"circular import: {' -> '.join([*importers, path])}")
+        if path not in modules:
+            module = _compile(path, read(path), folder)
+            for imported, names in module.imports:
+                if imported.startswith("vendor/"):
+                    libraries.setdefault(imported, f"$library{len(libraries)}")
+                elif missing := names - add(imported, (*importers, path)).exports:
+                    raise ValueError(f"{path} imports {min(missing)}, which {imported} doesn't export")
+            modules[path] = module
+        return modules[path]
+
+    add(name, ())
+    imports = [
+        f'import * as {variable} from "{relative_reference(path, folder)}";\n$modules["{path}"] = {variable};'
+        for path, variable in libraries.items()
+    ]
+    return "\n".join([_REGISTRY, *imports, *(module.definition for module in modules.values())])
+
+
+def relative_reference(path: str, folder: str) -> str:
+    """Return how a file in `folder` refers to `path`."""
+    relative = posixpath.relpath(path, folder or ".")
+    return relative if relative.startswith("../") else f"./{relative}"
+
+
+def resolve_reference(reference: str, name: str) -> str:
+    """Return the path that a relative reference in the file `name` stands for."""
+    return posixpath.normpath(posixpath.join(posixpath.dirname(name), reference))
+
+
+@cache  # Many scripts contain the same module.
+def _compile(name: str, source: str, folder: str) -> _Module:
+    """Turn a module into a statement for a script in `folder`."""
+    imports = []
+    exports = {word: word for declared in _EXPORT.findall(source) for word in re.findall(r"\w+", declared)}
+
+    def replace_import(match: re.Match[str]) -> str:
+        keyword, clause, path = match[1], match[2] or "{}", resolve_reference(match[3], name)
+        module = f'$modules["{path}"]'
+        if clause.startswith("*") and keyword == "import":
+            imports.append((path, frozenset[str]()))
+            return f"const {clause.removeprefix('* as ')} = {module};"
+        listed = clause if clause.startswith("{") else f"default as {clause}"
+        names = {alias or word: word for word, alias in re.findall(r"([\w$]+)(?:\s+as\s+([\w$]+))?", listed)}
+        imports.append((path, frozenset(names.values())))
+        if keyword == "export":
+            exports.update({alias: f"{module}.{word}" for alias, word in names.items()})
+            return ""
+        return f"const {_to_object({word: alias for alias, word in names.items()})} = {module};" if names else ""
+
+    body = _EXPORT.sub("", _IMPORT.sub(replace_import, source))
+    if unsupported := _STATEMENT.search(body):
+        raise ValueError(f"{name} can't be joined with other modules, because of: {unsupported[0]}")
+    body = RELATIVE_REFERENCE.sub(lambda match: relative_reference(resolve_reference(match[0], name), folder), body)
+    definition = f'$modules["{name}"] ??= (() => {{\n{body}\nreturn {_to_object(exports)};\n}})();'
+    return _Module(definition, tuple(imports), frozenset(exports))
+
+
+def _to_object(values: dict[str, str]) -> str:
+    return f"{{ {', '.join(key if key == value else f'{key}: {value}' for key, value in values.items())} }}"
