@@ -27,8 +27,7 @@ from webapp.stage.checked_run import CheckedRun
 MARK_THE_DOCUMENT = "document.isMarked = true"
 IS_THE_SAME_DOCUMENT = "document.isMarked"
 SANITIZE = """async ([url, inputs]) => {
-  await import(url);
-  const { sanitizeStage } = globalThis[Symbol.for("modules")]["js/python/sanitize.js"];
+  const { sanitizeStage } = await import(url);
   return inputs.map((html) => sanitizeStage(html, "/build?round=1"));
 }"""
 # Lists every element with its classes and attributes, apart from the URLs that the sanitizer rewrites.

@@ -157,8 +157,8 @@ def test_a_phone_returns_to_the_answer_only_if_the_learner_has_done_nothing_else
     page, scene = open_scene(open_page, "/fan-out?pace=20", "two-updates", PHONE)
     # Hold back the pause on the run's last frame, so that the test decides when it ends.
     page.evaluate(
-        """async () => {
-          const { LAST_FRAME_MS } = await import(document.querySelector("link[href*='stage/navigation']").href);
+        """() => {
+          const { LAST_FRAME_MS } = globalThis[Symbol.for("modules")]["js/stage/navigation.js"];
           const schedule = setTimeout;
           window.setTimeout = (task, ms) => (ms === LAST_FRAME_MS ? (window.endPause = task) : schedule(task, ms));
         }"""

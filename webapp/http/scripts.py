@@ -3,7 +3,8 @@
 Over HTTP/1.1, a browser fetches six files at a time, and a page that is opened from disk can't import any.
 
 Each module becomes a function that returns its exports. A page keeps the results by file name, so a module that several
-of its scripts contain still runs once. An importer gets an export's value, so `export let` isn't supported.
+of its scripts contain still runs once. An importer gets an export's value, so `export let` isn't supported. Nor is
+`await` outside a function, which eslint.config.mjs forbids.
 """
 
 import posixpath
@@ -15,10 +16,12 @@ from functools import cache
 # The pattern starts with the dot, because the search is much faster with a literal first character.
 RELATIVE_REFERENCE = re.compile(r"""\.(?<=["'(]\.)\.?/[\w./-]+\.\w+(?=["')?#])""")
 
+_BLOCK_COMMENT = re.compile(r"^/\*.*?\*/", re.MULTILINE | re.DOTALL)  # It may hold an import or an export.
 _STATEMENT = re.compile(r"^(?:import|export)[ {].*", re.MULTILINE)
 _IMPORT = re.compile(r'^(import|export) (?:(\{[^}]*\}|\* as \w+|\w+) from )?"(\.[^"]+)";', re.MULTILINE)
-_EXPORT = re.compile(r"^export (?=(?:async function|function|class|const) (\w+|\{[\w\s,]+\}))", re.MULTILINE)
+_EXPORT = re.compile(r"^export (?=(?:async function|function|class|const) ([\w$]+|\{[\w$\s,]+\}))", re.MULTILINE)
 _REGISTRY = 'const $modules = (globalThis[Symbol.for("modules")] ??= {});'
+_ADVICE = "Run `nox -s format`, import by name, and put `export` only before a function, a class or a const."
 
 
 @dataclass(frozen=True)
@@ -31,10 +34,9 @@ class _Module:
 def join_modules(name: str, read: Callable[[str], str]) -> str:
     """Return a script, after the modules that it imports. `read` returns a file's text, by its path in static/.
 
-    Files in vendor/ are still imported. Raises ValueError for an import or export that can't work.
+    Files in vendor/ are still imported. The script keeps its exports, for `import()` and for workers.
+    Raises ValueError for an import or export that can't work.
     """
-    if not _STATEMENT.search(read(name)):
-        return read(name)
     folder = posixpath.dirname(name)
     modules: dict[str, _Module] = {}
     libraries: dict[str, str] = {}
@@ -52,12 +54,15 @@ def join_modules(name: str, read: Callable[[str], str]) -> str:
             modules[path] = module
         return modules[path]
 
-    add(name, ())
+    exports = [
+        f'const $export_{word} = $modules["{name}"].{word};\nexport {{ $export_{word} as {word} }};'
+        for word in sorted(add(name, ()).exports)
+    ]
     imports = [
         f'import * as {variable} from "{relative_reference(path, folder)}";\n$modules["{path}"] = {variable};'
         for path, variable in libraries.items()
     ]
-    return "\n".join([_REGISTRY, *imports, *(module.definition for module in modules.values())])
+    return "\n".join([_REGISTRY, *imports, *(module.definition for module in modules.values()), *exports])
 
 
 def relative_reference(path: str, folder: str) -> str:
@@ -74,8 +79,9 @@ def resolve_reference(reference: str, name: str) -> str:
 @cache  # Many scripts contain the same module.
 def _compile(name: str, source: str, folder: str) -> _Module:
     """Turn a module into a statement for a script in `folder`."""
+    source = _BLOCK_COMMENT.sub("", source)
     imports = []
-    exports = {word: word for declared in _EXPORT.findall(source) for word in re.findall(r"\w+", declared)}
+    exports = {word: word for declared in _EXPORT.findall(source) for word in re.findall(r"[\w$]+", declared)}
 
     def replace_import(match: re.Match[str]) -> str:
         keyword, clause, path = match[1], match[2] or "{}", resolve_reference(match[3], name)
@@ -83,7 +89,7 @@ def _compile(name: str, source: str, folder: str) -> _Module:
         if clause.startswith("*") and keyword == "import":
             imports.append((path, frozenset[str]()))
             return f"const {clause.removeprefix('* as ')} = {module};"
-        listed = clause if clause.startswith("{") else f"default as {clause}"
+        listed = re.sub("//.*", "", clause) if clause.startswith("{") else f"default as {clause}"
         names = {alias or word: word for word, alias in re.findall(r"([\w$]+)(?:\s+as\s+([\w$]+))?", listed)}
         imports.append((path, frozenset(names.values())))
         if keyword == "export":
@@ -93,7 +99,7 @@ def _compile(name: str, source: str, folder: str) -> _Module:
 
     body = _EXPORT.sub("", _IMPORT.sub(replace_import, source))
     if unsupported := _STATEMENT.search(body):
-        raise ValueError(f"{name} can't be joined with other modules, because of: {unsupported[0]}")
+        raise ValueError(f"{name} can't be joined with other modules, because of: {unsupported[0]}\n{_ADVICE}")
     body = RELATIVE_REFERENCE.sub(lambda match: relative_reference(resolve_reference(match[0], name), folder), body)
     definition = f'$modules["{name}"] ??= (() => {{\n{body}\nreturn {_to_object(exports)};\n}})();'
     return _Module(definition, tuple(imports), frozenset(exports))
