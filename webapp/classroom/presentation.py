@@ -15,7 +15,7 @@ def list_screens(plan: Plan, crash: str | None = None) -> list[flow.State]:
     while state.phase != "wrap_up":
         leaders = tuple(letter for key, letter in list_crashes(plan, state.item).items() if key == crash)
         votes = flow.RoundSummary(turnout=1, correct_share=None, leaders=leaders)
-        state = flow.available_moves(plan, state, votes, now=0)["next"].state
+        state = flow.next_move(plan, state, votes, now=0).state
         states.append(state)
     return [state for state in states if needs_screen(plan, state)]
 
