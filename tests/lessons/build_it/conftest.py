@@ -1,4 +1,14 @@
+import gc
+
 import pytest
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _hide_earlier_objects_from_the_collector():
+    """Speed up the full collection that ends some checks. It can take a second to scan what other tests have cached."""
+    gc.freeze()
+    yield
+    gc.unfreeze()
 
 
 @pytest.fixture
