@@ -5,7 +5,7 @@ import re
 import pytest
 
 from webapp import create_app
-from webapp.classroom import service
+from webapp.classroom import rendering, service
 
 KEY = "correct horse battery staple"
 JSON = {"Accept": "application/json"}
@@ -88,7 +88,9 @@ def each_database(app, database, monkeypatch):
 
 
 @pytest.fixture
-def open_class(app, clock):
+def open_class(app, clock, monkeypatch):
+    monkeypatch.setattr(rendering, "COUNTS_INTERVAL_S", 0.05)  # Otherwise, a stream waits a second between counts.
+
     def open_class(plan=PLAN):
         service.install(app)  # Picks up rate limits that a test has changed.
         with app.extensions["database"].transaction(write=True) as connection:
