@@ -12,7 +12,7 @@ from lessons import ContentError
 from lessons.authoring.mistakes import check_name
 from lessons.authoring.scenario import Run
 from lessons.catalog import contents, excerpts
-from tests.markup import parse_html
+from tests.markup import parse_main
 from webapp.http.exceptions import BadRequestError, NotFoundError
 from webapp.runs.query import parse_view_url
 
@@ -62,4 +62,4 @@ class LinkChecker:
             raise ContentError(f"the link to {url} is dead. {response.text}")
         if response.mimetype != "text/html":
             return []
-        return [element["id"] for element in parse_html(response.text).select("main [id]")]
+        return [element["id"] for element in parse_main(response.text).select("[id]")]
