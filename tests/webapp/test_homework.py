@@ -10,6 +10,7 @@ import subprocess
 import sys
 import time
 
+import psutil
 import pytest
 
 from lessons.build_it import program
@@ -135,12 +136,16 @@ def test_ctrl_c_stops_quietly_and_leaves_nothing_behind(tmp_path):
     temporary = tmp_path / "temporary"
     temporary.mkdir()
     write(tmp_path, {"class/loops.py": "sum(range(10**15))\n"})
-    command = [sys.executable, "-c", "import sys, webapp.cli; sys.exit(webapp.cli.main())", "check", tmp_path / "class"]
+    # A test run that a script starts in the background ignores SIGINT, and its children would inherit that.
+    script = "import signal, sys, webapp.cli; signal.signal(signal.SIGINT, signal.default_int_handler)"
+    command = [sys.executable, "-c", f"{script}; sys.exit(webapp.cli.main())", "check", tmp_path / "class"]
     environment = os.environ | {"TMPDIR": str(temporary)}
     with subprocess.Popen(command, env=environment, stderr=subprocess.PIPE, process_group=0) as process:
-        while process.poll() is None and not any(temporary.glob("queue-lab-*")):
+        # However busy the machine is, a worker that has used this much CPU time has reached the file's loop.
+        while not any(worker.cpu_times().user > 1 for worker in psutil.Process(process.pid).children()):
+            assert process.poll() is None
             time.sleep(0.05)
-        time.sleep(1)
+        assert any(temporary.glob("queue-lab-*"))
         os.killpg(process.pid, signal.SIGINT)  # A terminal signals the workers too.
         _, errors = process.communicate()
 
