@@ -12,6 +12,7 @@ from webapp.classroom.models import Plan
 from webapp.classroom.repository import images, item_results, rooms, saved_plans, shown_screens
 from webapp.classroom.repository.rooms import Room
 from webapp.classroom.repository.saved_plans import SavedPlan
+from webapp.db import Connection
 from webapp.db.extension import get_database
 
 KEEP_PREFIX = "keep-"
@@ -21,7 +22,7 @@ KEEP_PREFIX = "keep-"
 class Loss:
     """Results or slides that an update would discard. The instructor agrees to that by sending the `id` back.
 
-    Votes that may still be valid also have a `keep_id`, which the instructor can send instead.
+    What may still be valid also has a `keep_id`, which the instructor can send instead.
     """
 
     id: str
@@ -29,12 +30,25 @@ class Loss:
     keep_id: str = ""
 
 
+@dataclass(frozen=True)
+class Offer:
+    """How to ask about the losses that have a `keep_id`. The instructor should keep them if `condition` holds."""
+
+    question: str
+    condition: str
+
+
+KEEP_VOTES = Offer("Keep these votes?", "the question still means the same")
+KEEP_SHOWN = Offer("Keep this in the class's download?", "students may have the new text now")
+
+
 class UnconfirmedLossError(Exception):
     """The class wasn't updated, because the instructor hasn't agreed to all of the `losses`."""
 
-    def __init__(self, losses: list[Loss]) -> None:
+    def __init__(self, losses: list[Loss], offer: Offer) -> None:
         super().__init__(losses)
         self.losses = losses
+        self.offer = offer
 
 
 @dataclass(frozen=True)
@@ -72,9 +86,7 @@ def update_class(room_id: str, saved: SavedPlan, plan: Plan, choices: Collection
     if not auth.may_control(earlier):
         raise Forbidden("Only the instructor of this class can update it. Continue the class on this computer first.")
     matches = match_items(earlier.plan.items, plan.items)  # This is the slow part, so votes don't wait for it.
-    replaced = {
-        before for before, after in matches.items() if not is_correction(earlier.plan.items[before], plan.items[after])
-    }
+    replaced = {old: new for old, new in matches.items() if not is_correction(earlier.plan.items[old], plan.items[new])}
     image_ids = plan_images.find_for_text(saved.text, saved.id)
     with get_database().transaction(write=True) as connection:
         room = rooms.find_to_change(connection, room_id, service.now())
@@ -90,18 +102,47 @@ def update_class(room_id: str, saved: SavedPlan, plan: Plan, choices: Collection
         if room.saved_plan_id != saved.id:
             losses[:0] = _find_replaced_content(room.plan, plan, images.list_for_room(connection, room.id), image_ids)
         if any(loss.id not in choices for loss in losses):
-            raise UnconfirmedLossError(losses)
+            raise UnconfirmedLossError(losses, KEEP_VOTES)
+        _withdraw_unseen(connection, room, change, replaced, choices)
         item_results.keep_votes(connection, room.id, change.same_polls)
         item_results.keep_statuses(connection, room.id, {key: change.new_keys[key] for key in change.same_work})
         item_results.keep_times(connection, room.id, change.new_keys)
         rooms.save_plan(connection, room.id, change.plan, change.state, saved.id)
-        if room.state.is_in_item and room.plan.items[room.state.item].url == plan.items[change.state.item].url:
-            replaced.discard(room.state.item)  # The class is looking at the change.
-        shown_screens.forget(connection, room.id, map(room.plan.key_of, replaced))
         shown_screens.record(connection, room.id, change.plan, change.state)
         images.set_for_room(connection, room.id, image_ids)
     service.get_broadcaster().publish(room.id, room.version + 1)
     images.delete_unused(get_database(), service.now())
+
+
+def _withdraw_unseen(
+    connection: Connection,
+    room: Room,
+    change: plan_changes.Change,
+    replaced: Mapping[int, int],
+    choices: Collection[str],
+) -> None:
+    """Take the `replaced` items out of what students keep, until they are shown again.
+
+    New text may be a correction or an answer that is still to come, so this raises UnconfirmedLossError to ask.
+    """
+    shown = shown_screens.find(connection, room.id)
+    other_runs = []
+    reworded = {}
+    for before, after in sorted(replaced.items()):
+        key = room.plan.key_of(before)
+        is_on_screen = room.state.is_in_item and before == room.state.item
+        if room.plan.items[before].url != change.plan.items[after].url:
+            other_runs.append(key)
+        elif key in shown and key == change.new_keys[key] and not is_on_screen:
+            reworded[key] = change.plan.items[after].title
+    shown_screens.forget(connection, room.id, other_runs)
+    if reworded and f"{KEEP_PREFIX}shown" not in choices:
+        first, *others = reworded.values()
+        slides = f"“{first}” and {_count(len(others), 'other slide')}" if others else f"“{first}”"
+        loss = Loss("shown", f"The students' copy of {slides}, whose new text you haven't shown", f"{KEEP_PREFIX}shown")
+        if loss.id not in choices:
+            raise UnconfirmedLossError([loss], KEEP_SHOWN)
+        shown_screens.forget(connection, room.id, reworded)
 
 
 def _find_losses(

@@ -7,7 +7,6 @@ import { post } from "./requests.js";
 const TIMEOUT_MS = 60_000;
 const NO_ANSWER = "The server didn't answer, so the class may not be updated. It's safe to try again.";
 const HAS_MISTAKES = "The plan is saved, but the class can't use it until you fix the mistakes that the preview lists.";
-const HOW_TO_DECIDE = "Press OK if the question still means the same, or Cancel if it's now a different question.";
 
 const toList = (/** @type {string[]} */ lines) => lines.map((line) => `• ${line}`).join("\n");
 
@@ -25,7 +24,8 @@ async function update(url) {
     const { data } = await post(url, fields, { timeoutMs: TIMEOUT_MS, multipart: true });
     if (data.problems?.[0].field.startsWith("line ")) return HAS_MISTAKES;
     if (!data.losses?.length) return data.message;
-    if (data.keep && confirm(`Keep these votes?\n\n${toList(data.doubts)}\n\n${HOW_TO_DECIDE}`)) {
+    const howToDecide = `Press OK if ${data.condition}. If not, press Cancel.`;
+    if (data.keep && confirm(`${data.question}\n\n${toList(data.doubts)}\n\n${howToDecide}`)) {
       fields.discard = data.keep;
       continue;
     }

@@ -207,7 +207,10 @@ def test_an_update_corrects_what_was_shown_but_does_not_replace_it(app):
     classroom.advance_to("wrap_up")
     slides = ("## Hello\nA queue holds jobs.", "## Solution\nUse a unique key.", run.replace("redelivery", "outbox"))
 
-    assert classroom.update(*slides, "## Bye\nGo home.").status_code == 200
+    asked = classroom.update(*slides, "## Bye\nGo home.")
+
+    assert asked.json["losses"] == ["The students' copy of “Solution”, whose new text you haven't shown"]
+    assert classroom.update(*slides, "## Bye\nGo home.", discard=asked.json["discard"]).status_code == 200
 
     for html in (classroom.page("class.html"), classroom.page("handout")):
         assert [text in html for text in ("holds jobs", "Go home", "unique key", "A run<")] == [
@@ -236,15 +239,36 @@ LEASE = "## Leases\nA lease hides a job from the other workers for a while. What
     ],
     ids=["under a run", "a run's title", "on a slide", "above a question", "an explanation"],
 )
-def test_text_that_is_added_to_a_past_slide_stays_out_until_it_is_shown(app, slide, edited):
+@pytest.mark.parametrize("choice", ["keep", "discard"])
+def test_the_instructor_decides_whether_students_get_a_past_slides_new_text_unseen(app, slide, edited, choice):
     classroom = EditedClass(app, slide)
     classroom.advance_to("wrap_up")
+    shown = screens_of(classroom)
 
-    assert classroom.update(edited).status_code == 200
+    asked = classroom.update(edited)
 
-    assert screens_of(classroom) == []
-    jump(classroom, 0)
-    classroom.advance_to("wrap_up")
+    assert (asked.status_code, screens_of(classroom)) == (409, shown)
+    assert classroom.update(edited, discard=asked.json[choice]).status_code == 200
+    if choice == "discard":
+        assert screens_of(classroom) == []
+        jump(classroom, 0)
+        classroom.advance_to("wrap_up")
+    assert "unique key" in classroom.page("class.html")
+
+
+@pytest.mark.usefixtures("clock")
+@pytest.mark.parametrize("votes", ["keep", "discard"])
+def test_the_choice_about_votes_is_separate_from_the_one_about_unseen_text(app, votes):
+    question = "## Acks\n? Who acks?\n- The queue\n- [x] The worker"
+    classroom = EditedClass(app, LEASE, question)
+    classroom.advance_to("voting")
+    classroom.vote(classroom.join(), "A")
+    edited = (f"{LEASE} Use a unique key.", question.replace("Acks", "The ack"))
+
+    second = classroom.update(*edited, discard=classroom.update(*edited).json[votes])
+
+    assert second.json["doubts"] == ["The students' copy of “Leases”, whose new text you haven't shown"]
+    assert classroom.update(*edited, discard=second.json["keep"]).status_code == 200
     assert "unique key" in classroom.page("class.html")
 
 
