@@ -508,6 +508,17 @@ def test_the_save_button_stays_in_place_on_a_phone_while_the_label_changes(page)
         assert button(page, "Save").evaluate(position) == when_saved
 
 
+def test_the_first_save_leaves_the_save_button_in_place(teach_page):
+    teach_page.goto("/teach/plans/new")
+    teach_page.evaluate("document.fonts.ready")
+    place = button(teach_page, "Save").bounding_box()
+
+    save(teach_page)
+
+    expect(teach_page.get_by_text("Delete", exact=True)).to_be_visible()
+    assert button(teach_page, "Save").bounding_box() == place
+
+
 def test_a_failed_save_can_be_tried_again(page):
     sent = type_at_the_end(page, "A")
     page.context.set_offline(True)
