@@ -5,9 +5,7 @@
 import { press } from "./input.js";
 import { go } from "./navigation.js";
 import { find, isInteractive, listen, tabsCoverDiagram, urlOf } from "./page.js";
-import { noteInput } from "./rules.js";
 import { hasEdits } from "./settings.js";
-import { dispatch } from "./state.js";
 
 const KEY = "queue-lab:show";
 
@@ -38,13 +36,8 @@ listen(document, "change", ({ target }) => {
 });
 
 listen(document, "mousedown", (event) => {
-  const control = event.target;
-  if (!control.closest(".view-switch")) return;
   // A radio button that had the focus would take the arrow keys and Space, which control the run. Tab still reaches it.
-  event.preventDefault();
-  // Beside the text, the switch moves as soon as it's checked, and a double-click mustn't press what takes its place.
-  const box = control.getBoundingClientRect();
-  control.addEventListener("click", () => dispatch(noteInput, { control, box }), { once: true });
+  if (event.target.closest(".view-switch")) event.preventDefault();
 });
 
 listen(document, "stage:change", showSavedChoice);
