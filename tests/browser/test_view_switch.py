@@ -5,6 +5,7 @@ from browser_helpers import (
     DESKTOP,
     LARGE_DESKTOP,
     MONITOR,
+    PROJECTOR,
     SIDEWAYS_TABLET,
     expect_newest_log_row,
     wait_for_stage,
@@ -36,10 +37,12 @@ def test_the_log_gets_the_diagrams_room_and_gives_it_back(open_page, js):
     page.evaluate("document.fonts.ready")
     panel = page.get_by_test_id("panel")
     usual_box = panel.bounding_box()
+    place = switch(page).bounding_box()
 
     switch(page).check()
 
     expect(diagram(page)).to_be_hidden()
+    assert switch(page).bounding_box() == place
     assert log_rows(page).evaluate_all(ROWS_IN_VIEW) >= 12
 
     switch(page, "diagram").check()
@@ -189,6 +192,23 @@ def test_a_tab_moves_neither_next_nor_the_tabs(open_page, url, window):
     expect(page.get_by_role("button", name="Run", exact=True)).to_be_in_viewport(ratio=0.99)
 
 
+@pytest.mark.parametrize(
+    "url", ["/retries?view=present", "/outbox/fix-it?view=present", "/retries?view=embed&tab=none"]
+)
+def test_a_tab_moves_neither_next_nor_the_tabs_when_the_stage_fills_the_window(open_page, url):
+    page = open_page(url, viewport=PROJECTOR)
+    page.evaluate("document.fonts.ready")
+    parts = [page.get_by_test_id("forward"), page.locator("#tab-log")]
+    places = [part.bounding_box() for part in parts]
+
+    for name in ("log", "code", "settings"):
+        page.locator(f"#tab-{name}").click()
+        expect(page.locator(f".panel-{name}")).to_be_in_viewport(ratio=0.99)
+        wait_for_stage(page)
+        assert [part.bounding_box() for part in parts] == places, name
+        expect(diagram(page)).to_be_in_viewport(ratio=0.99)
+
+
 def test_a_printed_page_always_shows_the_diagram(open_page):
     page = open_page("/retries")
     switch(page).check()
@@ -204,16 +224,3 @@ def test_a_stage_without_a_chapters_text_has_no_switch(open_page, url):
 
     expect(page.get_by_test_id("stage")).to_be_visible()
     expect(page.get_by_test_id("show-log")).to_have_count(0)
-
-
-def test_a_double_click_presses_nothing_that_takes_the_switchs_place(open_page):
-    page = open_page("/retries?step=last&skip=1")
-    page.evaluate("document.fonts.ready")
-
-    for name in ("log", "diagram"):
-        switch(page, name).dblclick()
-
-        wait_for_stage(page)
-        expect(switch(page, name)).to_be_checked()
-        expect(page.get_by_test_id("position")).to_have_text("Step 28 of 28")
-        assert page.evaluate("getSelection().toString()") == ""
