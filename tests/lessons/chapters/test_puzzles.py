@@ -16,6 +16,8 @@ from lessons.catalog import contents
 CONSUMER = "idempotent-consumer/fix-it"
 CHECKOUT = "outbox/fix-it"
 BOTH = pytest.mark.parametrize("path", [CONSUMER, CHECKOUT])
+# Judging all of the consumer's arrangements takes seconds.
+BOTH_JUDGED = pytest.mark.parametrize("path", [pytest.param(CONSUMER, marks=pytest.mark.integration), CHECKOUT])
 
 
 def arrangements(lines, blocks):
@@ -135,7 +137,7 @@ def verdicts(path):
 @pytest.mark.parametrize(
     ("path", "answers", "fail_without_a_crash", "fail_with_a_crash"),
     [
-        (CONSUMER, {"tx.mark.add.end.end.ack"}, 33, 211),
+        pytest.param(CONSUMER, {"tx.mark.add.end.end.ack"}, 33, 211, marks=pytest.mark.integration),
         (CHECKOUT, {"tx.save.outbox.end", "tx.outbox.save.end"}, 57, 14),
     ],
 )
@@ -145,7 +147,7 @@ def test_exactly_the_right_arrangements_pass(path, answers, fail_without_a_crash
     assert failures == {False: fail_without_a_crash, True: fail_with_a_crash}
 
 
-@BOTH
+@BOTH_JUDGED
 def test_every_crash_in_every_arrangement_agrees_with_the_model(path):
     puzzle = contents.scenario(path).puzzle
     for code, verdict in verdicts(path).items():
@@ -153,7 +155,7 @@ def test_every_crash_in_every_arrangement_agrees_with_the_model(path):
         assert results == model_results(path, puzzle.source(code)), code
 
 
-@BOTH
+@BOTH_JUDGED
 def test_failure_sentences(path, snapshot):
     """Each sentence is listed with the shortest arrangement that leads to it."""
     examples = {}
