@@ -1,6 +1,7 @@
 """Which slide is which after an edit, and where a class goes on from."""
 
 from dataclasses import replace
+from functools import cache
 
 import pytest
 
@@ -138,16 +139,21 @@ def test_inserting_a_slide_changes_nothing_else_in_any_state(slide):
             assert change.plan.key_of(2) == old.key_of(1)
 
 
+@cache
+def explore(slide):
+    plan = parse(slide)
+    return plan, list_states(plan)
+
+
 @pytest.mark.parametrize("slide", SLIDES.values(), ids=SLIDES)
 def test_any_edit_in_any_state_leads_to_a_state_that_the_new_plan_has(slide):
     def place(state):
         return state.phase, state.step, state.ending
 
-    old = parse(slide)
-    states = list_states(old)
+    old, states = explore(slide)
     for name, edited in SLIDES.items():
-        new = parse(edited)
-        places = {(*place(state), state.poll.settled) for state in list_states(new)}
+        new, new_states = explore(edited)
+        places = {(*place(state), state.poll.settled) for state in new_states}
         for state in states:
             after = update(old, state, new).state
 
