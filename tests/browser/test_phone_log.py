@@ -25,6 +25,12 @@ def diagram(page):
     return page.locator("#stage").get_by_test_id("diagram")
 
 
+def expect_row_to_arrive(page, index):
+    """Wait until this row, or a later one, is on the screen. Playback can push any one row out of view."""
+    expect(log_rows(page).nth(index)).to_be_attached()
+    expect(log_rows(page).last).to_be_in_viewport(ratio=0.9)
+
+
 def scroll_to_play(page):
     page.evaluate("document.fonts.ready")
     page.get_by_test_id("play").evaluate("(button) => button.scrollIntoView({ block: 'end' })")
@@ -93,7 +99,7 @@ def test_switching_leaves_the_run_playing_and_its_rows_arrive_on_the_screen(open
 
     page.get_by_test_id("show-log").tap()
 
-    expect(log_rows(page).nth(log_rows(page).count() + 1)).to_be_in_viewport(ratio=0.9)
+    expect_row_to_arrive(page, log_rows(page).count() + 1)
     expect(page.get_by_test_id("announcer")).to_contain_text("worker")  # The unseen caption is still spoken.
     expect(play).to_have_text("Pause")
     play.tap()
@@ -185,7 +191,7 @@ def test_log_shows_the_log_whichever_tab_was_open(open_page, tab):
 
     log_button.tap()
 
-    expect(log_rows(page).nth(13)).to_be_in_viewport(ratio=0.9)
+    expect_row_to_arrive(page, 13)
     expect(play).to_have_text("Pause")
     assert log_button.bounding_box() == pytest.approx(place, abs=1)
 

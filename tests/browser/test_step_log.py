@@ -265,16 +265,14 @@ def test_the_scrollbar_does_not_rewrap_the_rows_when_it_appears(browser, server)
 
 def test_a_log_that_is_scrolled_up_while_the_page_loads_stays_there(open_page):
     page = open_page("/healthz", intercept=True)
-    fonts = []
-    page.route("**/*.woff2*", lambda route: fonts.append(route))
+    page.route("**/*.woff2*", lambda route: None)  # The fonts wait.
     page.goto("/retries?step=last", wait_until="domcontentloaded")
     panel = page.get_by_test_id("panel")
     panel.hover()
     page.mouse.wheel(0, -200)
     expect(panel).to_have_js_property("scrollTop", -200)
 
-    for font in fonts:
-        font.continue_()
+    page.unroute("**/*.woff2*")  # This sends the requests that are waiting, and holds back no later one.
 
     expect(panel).to_have_css("flex-direction", "column")
     assert panel.evaluate(DISTANCE_FROM_END) == pytest.approx(200, abs=30)
