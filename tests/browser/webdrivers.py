@@ -1,11 +1,14 @@
 """Selenium drivers for the system's Firefox and WebKitGTK. Playwright can only drive its own builds of those two."""
 
+import atexit
 import os
 import shutil
 import subprocess
+import tempfile
 import warnings
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import cache
 
 from browser_helpers import TIMEOUT_MS
 from selenium import webdriver
@@ -40,19 +43,35 @@ class WebKit(webdriver.WebKitGTK):
 
 @contextmanager
 def start_firefox() -> Iterator[webdriver.Firefox]:
+    """Start Firefox with a profile of its own that has visited no page."""
+    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as profile:
+        shutil.copytree(_create_firefox_profile(), profile, symlinks=True, dirs_exist_ok=True)
+        with _launch_firefox(profile) as driver:
+            yield driver
+
+
+@cache
+def _create_firefox_profile() -> str:
+    """Return a profile to copy. Firefox starts sooner when it doesn't have to set one up."""
+    profile = tempfile.mkdtemp(prefix="queue-lab-firefox-")
+    atexit.register(shutil.rmtree, profile, ignore_errors=True)
+    _launch_firefox(profile).quit()
+    return profile
+
+
+def _launch_firefox(profile: str) -> webdriver.Firefox:
     binary = shutil.which("firefox-esr") or shutil.which("firefox")
     geckodriver = shutil.which("geckodriver")
     if not (binary and geckodriver):
         skip_or_fail("Firefox and geckodriver must both be on the PATH.")
     options = webdriver.FirefoxOptions()
     options.binary_location = binary
-    options.add_argument("--headless")
+    for argument in ("--headless", "--profile", profile):
+        options.add_argument(argument)
     try:
-        driver = webdriver.Firefox(options=options, service=FirefoxService(geckodriver))
+        return webdriver.Firefox(options=options, service=FirefoxService(geckodriver))
     except WebDriverException as error:  # For example, Ubuntu's `firefox` is a script that starts a snap.
         skip_or_fail(f"Firefox didn't start: {error.msg}")
-    with driver:
-        yield driver
 
 
 @contextmanager
