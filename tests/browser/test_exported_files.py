@@ -83,7 +83,15 @@ def fetch(url):
         return response.read().decode()
 
 
-@pytest.mark.parametrize("address", [*SECTIONS, CRASH, "/retries/crowd", "/redelivery/compare"])
+@pytest.mark.parametrize(
+    "address",
+    [
+        CRASH,
+        "/retries/crowd",
+        "/redelivery/compare",
+        *(pytest.param(section, marks=() if section == "/outbox" else pytest.mark.slow) for section in SECTIONS),
+    ],
+)
 def test_every_step_of_a_file_is_the_same_as_on_the_live_page(address, export, open_file, server):
     page = open_file(export(address))
     live = fetch(server.url + address)
@@ -117,11 +125,11 @@ def test_a_runs_controls_work_and_each_step_has_an_address(export, open_file, vi
     page.get_by_test_id("back").click()
     expect(page).to_have_url(f"{file.as_uri()}#step=crash")
 
-    page.get_by_label("More options").click()
-    page.get_by_role("link", name="Fast").click()
     page.get_by_test_id("play").click()
     expect(position).not_to_have_text("Step 5 of 13")
-    page.get_by_role("link", name="Pause").click()
+    page.get_by_role("link", name="Pause").click()  # At Fast, the run could end before this click.
+    page.get_by_label("More options").click()
+    page.get_by_role("link", name="Fast").click()
     page.get_by_role("link", name="Play", exact=True).click()
     expect(page.get_by_test_id("play")).to_have_text("Play again")
     expect_newest_log_row(page)
