@@ -209,6 +209,36 @@ def test_a_tab_moves_neither_next_nor_the_tabs_when_the_stage_fills_the_window(o
         expect(diagram(page)).to_be_in_viewport(ratio=0.99)
 
 
+@pytest.mark.parametrize(
+    ("url", "width", "height"),
+    [
+        ("/retries?view=embed", 640, 480),
+        ("/retries?view=embed&tab=code", 720, 480),
+        ("/outbox?view=present&tab=log", 800, 600),
+    ],
+)
+def test_a_tab_never_covers_the_diagram_in_a_small_window(open_page, url, width, height):
+    page = open_page(f"{url}&step=last", viewport={"width": width, "height": height})
+
+    expect(diagram(page)).to_be_in_viewport(ratio=0.99)
+
+
+def test_an_embeds_diagram_keeps_its_size_above_a_few_settings(open_page):
+    page = open_page("/redelivery?view=embed", viewport={"width": 900, "height": 560})
+    height = diagram(page).bounding_box()["height"]
+
+    page.locator("#tab-settings").click()
+
+    expect(page.get_by_role("button", name="Run", exact=True)).to_be_in_viewport(ratio=0.99)
+    assert diagram(page).bounding_box()["height"] >= height
+
+
+def test_a_large_embed_shows_the_running_line(open_page):
+    page = open_page("/redelivery?view=embed&step=6", viewport=PROJECTOR)
+
+    expect(page.get_by_test_id("running-line")).to_be_in_viewport(ratio=0.99)
+
+
 def test_a_printed_page_always_shows_the_diagram(open_page):
     page = open_page("/retries")
     switch(page).check()
