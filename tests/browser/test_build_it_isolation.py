@@ -58,6 +58,18 @@ def test_only_unchanged_code_reuses_its_interpreter_and_there_are_never_more_tha
     assert page.evaluate("mostFrames") == 2
 
 
+def test_checking_our_starting_code_does_not_use_up_an_interpreter(open_page):
+    page = open_page("/build")
+    run_code(page)
+    first = page.locator(FRAMES).first.element_handle()
+
+    for comment, is_kept in (("", True), ("# edited", False)):
+        write_code(page, COUNT_CHECKS + comment)
+        run_code(page)
+        expect(page.locator("#story")).to_have_text("SystemExit: check 1")
+        assert first.evaluate("(frame) => frame.isConnected") == is_kept
+
+
 def test_code_that_reaches_for_the_machine_gets_the_same_verdicts_as_in_cpython(open_page):
     page = open_page("/build", timezone_id="America/New_York")
     cases = (ROOT / "tests/lessons/build_it/machine_cases.py").read_text()

@@ -81,7 +81,7 @@ export class Workbench {
 
     this.#setState("running", "Running…");
     this.annotate([]);
-    const result = await runPython(job, this.#options.onProgress);
+    const result = await runPython({ ...job, isOurs: text === this.#draft.original }, this.#options.onProgress);
     if (this.#options.signal?.aborted) return;
     this.#lastRun = { text };
     this.#updateEdited();
