@@ -1,5 +1,6 @@
 """Shared test configuration: Hypothesis settings, databases and the garbage collector."""
 
+import functools
 import gc
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator
@@ -15,6 +16,7 @@ from tests.postgres import PostgresServer, find_binaries
 from tests.tiers import skip_or_fail
 from webapp.db import Database
 from webapp.db.connect import open_database
+from webapp.http import assets
 
 # Hypothesis repeats the same examples when it detects CI, which would defeat `until_reached`, so we start from its
 # default profile everywhere. Deadlines are off because they fail at random on a busy machine.
@@ -32,6 +34,16 @@ def _share_compiled_templates(tmp_path_factory: pytest.TempPathFactory) -> Itera
     cache = FileSystemBytecodeCache(str(tmp_path_factory.mktemp("templates")))
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(Flask, "jinja_options", {"bytecode_cache": cache})
+        yield
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _share_static_files() -> Iterator[None]:
+    """Read, hash and compress the project's static files once, for the same reason."""
+    static = Path(__file__).resolve().parents[1] / "static"
+    load, load_once = assets.load, functools.cache(assets.load)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(assets, "load", lambda folder: dict(load_once(folder)) if folder == static else load(folder))
         yield
 
 
