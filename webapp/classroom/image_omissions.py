@@ -35,7 +35,7 @@ def _describe_missing(source: str, path: str | None) -> str:
     name = truncate(unquote(source))
     if path is None:
         return f'has an image that can\'t be shown, "{name}". Use a file, or an address that starts with https://'
-    advice = f'has a missing image, "{name}". Drop it here as a {FORMAT_NAMES} file'
+    advice = f'has a missing or unreadable image, "{name}". It must be a {FORMAT_NAMES} file. Drop it here'
     if not path.isascii():  # Explorer writes a zip's names in the computer's own encoding, and doesn't say which.
         return f"{advice}. A zip that Windows makes can garble a name with such letters"
     return f"{advice}, or upload a zip with it"

@@ -207,7 +207,9 @@ class MarkupReader:
             return self._read_preformatted(self._source[tag.end() : end.start()], number, markup), end.end()
         name = EQUIVALENTS.get(name, name)
         if name in ELEMENTS:
-            if attributes.keys() & {"style", "class"}:
+            if name == "img" and not tag["closing"] and not attributes.get("src"):
+                markup.left_out.append((number, 'has an image that is left out, because it has no plain src="..."'))
+            elif attributes.keys() & {"style", "class"}:
                 markup.left_out.append((number, "has a style, which has no effect"))
             return _write_tag(name, attributes, is_closing=bool(tag["closing"])), tag.end()
         if tag["closing"]:

@@ -120,6 +120,32 @@ def test_remarks_notes_end_at_its_pause():
     assert (Markup(item.html).striptags(), item.notes) == ("One link Two", "PRIVATE")
 
 
+@pytest.mark.parametrize("separator", ["--", "---v", "--v--", "-v-"])
+def test_the_preview_says_when_a_vertical_slide_is_part_of_the_notes(separator):
+    text = f"{DECK}# Acks\n{separator}\nNote: PRIVATE\n{separator}\n# PRIVATE"
+
+    assert "PRIVATE" not in shown(text)
+    assert listed(text)[9].startswith(f'has "{separator}", which neither pauses nor starts a slide')
+    assert "your notes go on below it" in listed(text)[11]
+
+
+def test_the_preview_doesnt_say_that_remarks_notes_go_on_below_its_pause():
+    assert "notes" not in listed(f"{DECK}# Acks\n???\nPRIVATE\n--\nTwo")[11]
+
+
+def test_the_preview_says_how_much_a_hidden_vertical_slide_hides():
+    text = f'{DECK}<!-- .slide: data-visibility="hidden" -->\n# PRIVATE\n--\n# Acks'
+
+    assert 'everything between the "---" lines' in listed(text)[8]
+
+
+def test_an_image_whose_source_is_computed_is_listed():
+    text = f"""{DECK}# Acks\n<img :src="'/a.png'" class="w-40" />\n\n<img src="a.png"></img>"""
+
+    assert "image that is left out" in listed(text)[9]
+    assert 11 not in listed(text)
+
+
 @pytest.mark.parametrize("start", [f"{FRONT}# Talk\n", "# Talk\n"])
 @pytest.mark.parametrize(
     "hidden",

@@ -163,8 +163,8 @@ def test_a_missing_or_damaged_image_is_listed_and_shows_its_alt_text(author):
     preview = select(author.get(url), "#preview")[0].text
     missing = select(author.get(f"{url}/present?screen=2"), ".missing-image")
 
-    assert 'missing image, "gone.png"' in preview
-    assert 'missing image, "bad.png"' in preview
+    assert 'missing or unreadable image, "gone.png"' in preview
+    assert 'missing or unreadable image, "bad.png". It must be a PNG' in preview
     assert [element.text for element in missing] == ["A picture", "A picture"]
 
 
