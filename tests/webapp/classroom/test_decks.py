@@ -120,7 +120,7 @@ def test_remarks_notes_end_at_its_pause():
     assert (Markup(item.html).striptags(), item.notes) == ("One link Two", "PRIVATE")
 
 
-@pytest.mark.parametrize("separator", ["--", "---v", "--v--", "-v-", "--- V", "-----"])
+@pytest.mark.parametrize("separator", ["--", "---v", "--v--", "-v-", "--- V", "-----", " --"])
 def test_the_preview_says_when_a_vertical_slide_is_part_of_the_notes(separator):
     text = f"{DECK}# Acks\n{separator}\nNote: PRIVATE\n{separator}\n# PRIVATE"
 
@@ -136,7 +136,7 @@ def test_the_preview_doesnt_say_that_remarks_notes_go_on_below_its_pause():
 def test_the_preview_says_how_much_a_hidden_vertical_slide_hides():
     text = f'{DECK}<!-- .slide: data-visibility="hidden" -->\n# PRIVATE\n--\n# Acks'
 
-    assert 'everything up to the next "---"' in listed(text)[8]
+    assert 'everything up to the next slide that "---" starts' in listed(text)[8]
 
 
 def test_an_image_whose_source_is_computed_is_listed():
