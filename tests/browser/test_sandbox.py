@@ -114,7 +114,9 @@ def proxy(server):
 def test_hostile_code_sends_no_request_and_reaches_no_storage_even_if_the_server_redirects(open_page, proxy):
     page = open_page(f"{proxy.url}/build?round=1", errors=("",))  # The browser logs every blocked attempt.
     expect(page.locator("[data-python]")).to_have_attribute("data-python", "ready", timeout=PYTHON_TIMEOUT_MS)
-    run_code(page)  # The first worker wraps `js` for its snapshot, which could make an attempt fail for another reason.
+    # The first worker wraps `js` for its snapshot, which could make an attempt fail for another reason. Use it up.
+    write_code(page, "raise Exception('not the starting code')")
+    run_code(page)
     page.evaluate(WATCH_BROADCASTS)
     # A policy is most likely to allow the files that Python itself needs.
     paths = ["/progress/delete", *(path for path in proxy.paths if path.endswith((".wasm", ".py")))]
