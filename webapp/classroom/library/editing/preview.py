@@ -21,7 +21,7 @@ from webapp.classroom.slides.plan_lines import Omission
 from webapp.db.extension import get_database
 
 # The omissions that a PDF of the deck wouldn't have.
-LOST_LOOK = re.compile("has (?:a \\w+ diagram|math|a style|a component|<style>|<svg>|another tool's settings)")
+LOST_LOOK = re.compile("has (?:a \\w+ diagram|a cell|math|a style|a component|<style>|<svg>|another tool's settings)")
 PAGE_PICTURE = re.compile('(?<=<div class="pdf-page">)<img (class="plan-image" src="([^"]*)"[^>]*>)')
 
 

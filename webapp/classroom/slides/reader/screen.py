@@ -9,6 +9,9 @@ from webapp.classroom.slides.reader.cursor import Cursor
 UNSPACED_HEADING = re.compile(r"^( {0,3}#{1,6})(?=[^\W\d])")
 HEADING_ATTRIBUTES = re.compile(r"\{\s*+(?:[#.][A-Za-z]|[\w-]++=)[^{}]*+\}\s*+$")  # As in {#id transition="fade"}.
 DIAGRAMS = {"mermaid": "Mermaid", "plantuml": "PlantUML", "puml": "PlantUML"}
+CELL_LANGUAGE = re.compile(r"\s*+\{[A-Za-z]++[\s,}]")  # Quarto runs "{python}", and only shows "{.python}".
+CODE_CELL = 'has a cell that is shown as code, even with "echo: false" or "include: false". Delete it if it is private'
+INCLUDING_SHORTCODE = re.compile(r"\s*+\{\{<\s*+(?:include|embed)\s")
 LAYOUT_LINE = re.compile(r"\s*(?:::|::[\w-]+::|:{3,}.*|<<< .*)")  # Slidev's blocks and imports, and Pandoc's columns.
 PANDOC_PAUSE = re.compile(r"\.\s\.\s\.|:{3,}+\s*+(?:incremental|\{[^{}]*\.incremental(?![\w-])[^{}]{0,200}+\})[\s:]*+")
 
@@ -32,6 +35,8 @@ def add_text(cursor: Cursor, line: Line) -> None:
         cursor.block.mistakes[line.number] = "starts a code block that is never closed. End it with a line of ```"
     if line.text.startswith("@startuml"):
         cursor.report(line.number, "has a PlantUML diagram, which is shown as text")
+    if INCLUDING_SHORTCODE.match(line.text):
+        cursor.report(line.number, settings.INCLUDES_FILE)
     cursor.show(line)
 
 
@@ -44,3 +49,6 @@ def add_code(cursor: Cursor, line: Line) -> None:
     for language, name in DIAGRAMS.items():
         if fence and fence[2].lstrip(" {").startswith(language):
             cursor.report(line.number, f"has a {name} diagram, which is shown as code")
+            return
+    if fence and CELL_LANGUAGE.match(fence[2]):
+        cursor.report(line.number, CODE_CELL)
