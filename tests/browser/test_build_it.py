@@ -274,7 +274,6 @@ def test_step_that_is_still_rendering_gives_way_to_a_new_check_or_to_back(open_p
     assert page.url.endswith("/build?round=1")
 
 
-@pytest.mark.slow  # It waits for two full passes of the last round.
 def test_hostile_stage_cannot_act_as_the_user(open_page):
     page = open_page("/build?round=1")
     posts = []
