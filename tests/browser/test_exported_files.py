@@ -242,7 +242,7 @@ def test_a_lecture_has_test_ids_and_marks_the_right_option_once_it_is_revealed(e
     page.get_by_test_id("forward").click()
 
     expect(slide.get_by_test_id("question")).to_have_text("When should a worker ack?")
-    expect(page.get_by_test_id("option")).to_contain_text(["Before the work", "After the work"])
+    expect(page.get_by_test_id("option")).to_have_text(["A Before the work", "B After the work", "? I don't know"])
     expect(page.locator("[data-correct]")).to_have_count(0)
     page.get_by_test_id("forward").click()
     expect(page.locator("[data-testid=option][data-correct=true]")).to_contain_text("After the work")
