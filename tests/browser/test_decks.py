@@ -34,6 +34,14 @@ def test_the_editor_makes_a_plan_a_deck_adds_a_slide_to_it_and_undoes_the_choice
     expect(editor.locator("h1")).to_have_text("Talk")
 
 
+def test_the_editor_names_a_quarto_deck_as_its_preview_does(editor):
+    for title in ("Ada's queues", '"Ada\'s queues"'):
+        editor.locator("#plan").fill(f"---\ntitle: {title}\nformat: revealjs\n---\n\n## Acks\nText")
+
+        expect(editor.locator(".preview-items h2").first).to_have_text("Ada's queues")
+        expect(editor.locator("h1")).to_have_text("Ada's queues")
+
+
 def test_a_long_slide_fits_or_says_that_it_scrolls(editor):
     slides = ["- A point\n" * 45, "```\n" + "A line\n" * 45 + "word " * 70 + "\n```", "- A point\n" * 200, "Short"]
     editor.locator("#plan").fill("".join(f"## Slide\n{slide}\n" for slide in slides))
