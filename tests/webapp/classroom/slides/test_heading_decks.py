@@ -217,7 +217,7 @@ def test_the_end_of_another_private_block_ends_no_note_that_starts_in_it(name, n
     assert words(f"{QUARTO}## One\nA\n\n::: notes\n{note}\n:::\nB") == ["A B"]
 
 
-@pytest.mark.parametrize("cell", ["{r}\n#| include: false", "{r setup, echo=FALSE}", "{python}", " {ojs}"])
+@pytest.mark.parametrize("cell", ["{r}\n#| include: false", "{r setup, echo=FALSE}", "{webr-r}", " {ojs}"])
 def test_the_preview_says_that_the_class_sees_a_cells_code(cell):
     code = f"```{cell}\nkey = 1\n```"
 

@@ -9,7 +9,7 @@ from webapp.classroom.slides.reader.cursor import Cursor
 UNSPACED_HEADING = re.compile(r"^( {0,3}#{1,6})(?=[^\W\d])")
 HEADING_ATTRIBUTES = re.compile(r"\{\s*+(?:[#.][A-Za-z]|[\w-]++=)[^{}]*+\}\s*+$")  # As in {#id transition="fade"}.
 DIAGRAMS = {"mermaid": "Mermaid", "plantuml": "PlantUML", "puml": "PlantUML"}
-CELL_LANGUAGE = re.compile(r"\s*+\{[A-Za-z]++[\s,}]")  # Quarto runs "{python}", and only shows "{.python}".
+CELL_LANGUAGE = re.compile(r"\s*+\{[A-Za-z][\w-]*+[\s,}]")  # Quarto runs "{python}", and only shows "{.python}".
 CODE_CELL = 'has a cell that is shown as code, even with "echo: false" or "include: false". Delete it if it is private'
 INCLUDING_SHORTCODE = re.compile(r"\s*+\{\{<\s*+(?:include|embed)\s")
 LAYOUT_LINE = re.compile(r"\s*(?:::|::[\w-]+::|:{3,}.*|<<< .*)")  # Slidev's blocks and imports, and Pandoc's columns.
