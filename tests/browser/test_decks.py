@@ -35,11 +35,11 @@ def test_the_editor_makes_a_plan_a_deck_adds_a_slide_to_it_and_undoes_the_choice
 
 
 def test_the_editor_names_a_quarto_deck_as_its_preview_does(editor):
-    for title in ("Ada's queues", '"Ada\'s queues"'):
+    for title, name in [("Ada's queues", "Ada's queues"), ('""', "Acks"), ('"Jobs: 1"', "Jobs: 1")]:
         editor.locator("#plan").fill(f"---\ntitle: {title}\nformat: revealjs\n---\n\n## Acks\nText")
 
-        expect(editor.locator(".preview-items h2").first).to_have_text("Ada's queues")
-        expect(editor.locator("h1")).to_have_text("Ada's queues")
+        expect(editor.locator(".preview-items h2").first).to_have_text(name)
+        expect(editor.locator("h1")).to_have_text(name)
 
 
 def test_a_long_slide_fits_or_says_that_it_scrolls(editor):

@@ -19,7 +19,7 @@ const PREFIX = `queue-lab-plan-draft:${document.documentElement.dataset.root}:`;
 export function readTitle(text) {
   const frontMatter = /^\s*--- *\n(?:#.*\n)*[a-z][\w-]*:[\s\S]*?\n--- *\n/;
   const settings = text.match(frontMatter)?.[0] ?? "";
-  const title = /^format:/m.test(settings) && settings.match(/^title: *(["']?)([^>|\s].*?)\1 *$/m)?.[2];
+  const title = /^format:/m.test(settings) && settings.match(/^title: *(["']?)([^>|\s"'].*?)\1 *$/m)?.[2];
   if (title) return title;
   const isDeck = frontMatter.test(text) || /^(\?\?\?|<!-- Only --- starts a slide -->) *$/m.test(text);
   const heading = text.replace(frontMatter, "").match(isDeck ? /^#+ +(.*)/m : /^\s*# +(.*)/)?.[1] ?? "";
