@@ -34,12 +34,14 @@ from webapp.classroom.library import pdf_files
 from webapp.classroom.library.images import image_copies, image_lookup
 from webapp.classroom.limits import RESERVED_DISK_BYTES
 from webapp.classroom.pictures import worker
+from webapp.classroom.views import images as image_views
 from webapp.cli import serve
 from webapp.db.sqlite import SQLiteDatabase
 
 
 @pytest.fixture
 def author(app, each_database, clock):
+    image_views._read.cache_clear()  # Otherwise, an image that an earlier test loaded isn't read from this database.
     return sign_in(app)
 
 
