@@ -34,12 +34,16 @@ def test_the_editor_makes_a_plan_a_deck_adds_a_slide_to_it_and_undoes_the_choice
     expect(editor.locator("h1")).to_have_text("Talk")
 
 
-def test_the_editor_names_a_quarto_deck_as_its_preview_does(editor):
-    for title, name in [("Ada's queues", "Ada's queues"), ('""', "Acks"), ('"Jobs: 1"', "Jobs: 1")]:
-        editor.locator("#plan").fill(f"---\ntitle: {title}\nformat: revealjs\n---\n\n## Acks\nText")
+def test_the_editor_names_a_plan_as_its_preview_does(editor):
+    for plan, name in [
+        ("---\ntitle: Ada's <b> queues # draft\n---\n\n## Acks\nText", "Ada's <b> queues"),
+        ("---\nformat: revealjs\n---\n\n## Acks {transition=fade}\nText", "Acks"),
+        ("", "Untitled class"),
+    ]:
+        editor.locator("#plan").fill(plan)
 
-        expect(editor.locator(".preview-items h2").first).to_have_text(name)
         expect(editor.locator("h1")).to_have_text(name)
+        expect(editor).to_have_title(f"Edit: {name} · Queue Lab")
 
 
 def test_a_long_slide_fits_or_says_that_it_scrolls(editor):

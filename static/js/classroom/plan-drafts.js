@@ -15,12 +15,9 @@ import { local } from "../lib/storage.js";
 // Learners' keys start with "queue-lab:", so deleting or exporting progress never matches these.
 const PREFIX = `queue-lab-plan-draft:${document.documentElement.dataset.root}:`;
 
-/** Return a plan's title, which is its first heading or a Quarto deck's `title:`. @param {string} text */
+/** Return a plan's title, which is its first heading. @param {string} text */
 export function readTitle(text) {
   const frontMatter = /^\s*--- *\n(?:#.*\n)*[a-z][\w-]*:[\s\S]*?\n--- *\n/;
-  const settings = text.match(frontMatter)?.[0] ?? "";
-  const title = /^format:/m.test(settings) && settings.match(/^title: *(["']?)([^>|\s"'].*?)\1 *$/m)?.[2];
-  if (title) return title;
   const isDeck = frontMatter.test(text) || /^(\?\?\?|<!-- Only --- starts a slide -->) *$/m.test(text);
   const heading = text.replace(frontMatter, "").match(isDeck ? /^#+ +(.*)/m : /^\s*# +(.*)/)?.[1] ?? "";
   return heading.replace(/\\([!-/:-@[-`{-~])/g, "$1"); // Markdown escapes punctuation with a backslash.
