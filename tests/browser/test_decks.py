@@ -38,6 +38,8 @@ def test_the_editor_names_a_plan_as_its_preview_does(editor):
     for plan, name in [
         ("---\ntitle: Ada's <b> queues # draft\n---\n\n## Acks\nText", "Ada's <b> queues"),
         ("---\nformat: revealjs\n---\n\n## Acks {transition=fade}\nText", "Acks"),
+        ("word " * 60_001, "Untitled class"),
+        ("# Talk", "Talk"),
         ("", "Untitled class"),
     ]:
         editor.locator("#plan").fill(plan)

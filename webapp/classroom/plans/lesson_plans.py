@@ -114,7 +114,7 @@ def review(text: str, pdfs: page_ranges.Pdfs | None = None) -> CheckedPlan:
     if len(text) > MAX_CHARACTERS:
         line_number = text.count("\n", 0, MAX_CHARACTERS) + 1
         too_long = _problem(line_number, f"takes the plan over {MAX_CHARACTERS:,} characters")
-        return CheckedPlan(Kind.PLAN, Block(1), problems=[too_long])
+        return CheckedPlan(Kind.PLAN, Block(1, default_title="Untitled class"), problems=[too_long])
     outline = page_ranges.expand(read_outline(text, root()), pdfs or {})
     opening = outline.opening
     is_one_slide = not outline.blocks and (outline.has_blank_slides or (opening.is_in_deck and opening.is_slide))
