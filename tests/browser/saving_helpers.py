@@ -8,6 +8,14 @@ from playwright.sync_api import expect
 FAILURES = ("ERR_FAILED", "ERR_CONNECTION", "ERR_EMPTY_RESPONSE", "status of 4", "status of 5")
 WITHOUT_PYTHON = "Object.defineProperty(navigator, 'connection', { value: { saveData: true } })"
 LIST_SAVES = "Object.keys(localStorage).filter((key) => key.includes(':save:'))"
+# A chapter makes its first save when its IntersectionObserver reports, which can be after the page has loaded.
+# Observers report in the order of their creation, so this one comes after the page's.
+AFTER_OBSERVERS = """() => new Promise((resolve) => {
+  new IntersectionObserver((_, observer) => {
+    observer.disconnect();
+    resolve(true);
+  }).observe(document.documentElement);
+})"""
 
 
 class Network:
@@ -44,6 +52,7 @@ def open_tab(page, path):
 
 
 def wait_until_saved(page):
+    page.wait_for_function(AFTER_OBSERVERS)
     for _ in range(300):
         if not page.evaluate(LIST_SAVES):
             return

@@ -152,6 +152,7 @@ def test_a_refused_save_is_reported_and_blocks_no_other(visit):
 def test_a_waiting_save_is_not_sent_as_another_learner(visit):
     page, network = visit(QUESTION_PAGE)
     wait_until_saved(page)
+    assert page.context.cookies()  # A save from before the browser had a learner belongs to its first one.
     network.go_down()
     predict(page)
     page.goto("/glossary")
