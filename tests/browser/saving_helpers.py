@@ -9,7 +9,7 @@ FAILURES = ("ERR_FAILED", "ERR_CONNECTION", "ERR_EMPTY_RESPONSE", "status of 4",
 WITHOUT_PYTHON = "Object.defineProperty(navigator, 'connection', { value: { saveData: true } })"
 LIST_SAVES = "Object.keys(localStorage).filter((key) => key.includes(':save:'))"
 # A chapter makes its first save when its IntersectionObserver reports, which can be after the page has loaded.
-# Observers report in the order of their creation, so this one comes after the page's.
+# One task notifies all of a frame's observers, so the page's has reported before the next call to the page.
 AFTER_OBSERVERS = """() => new Promise((resolve) => {
   new IntersectionObserver((_, observer) => {
     observer.disconnect();

@@ -25,6 +25,10 @@ from webapp.learners import curriculum
 
 PREDICTION = "redelivery/receipts-without-a-crash"
 QUESTION_PAGE = "/redelivery/short-lease"
+DROP_KEEPALIVE = """() => {
+  const send = fetch;
+  window.fetch = (url, options) => (options?.keepalive ? Promise.reject(new TypeError()) : send(url, options));
+}"""
 
 
 @contextmanager
@@ -155,6 +159,8 @@ def test_a_waiting_save_is_not_sent_as_another_learner(visit):
     assert page.context.cookies()  # A save from before the browser had a learner belongs to its first one.
     network.go_down()
     predict(page)
+    # No route sees a closing page's save, and a late answer to it would bring the first learner's cookie back.
+    page.evaluate(DROP_KEEPALIVE)
     page.goto("/glossary")
     page.context.clear_cookies()
     page.request.post("/progress/read/outbox")
