@@ -2,6 +2,7 @@
 
 import pytest
 from browser_helpers import INSTRUCTOR_KEY, PHONE
+from classroom_helpers import press
 from playwright.sync_api import expect
 
 from tests.pdfs import make_pdf
@@ -36,11 +37,8 @@ def join(open_page, speaker, **options):
 
 def press_until(speaker, key, label):
     """Press a key until the speaker window offers a button."""
-    screen = speaker.locator("#class-screen")
     for _ in range(10):
-        version = int(screen.get_attribute("data-version")) + 1
-        speaker.keyboard.press(key)
-        expect(screen).to_have_attribute("data-version", str(version))
+        press(speaker, key)
         if speaker.get_by_role("button", name=label).count():
             return
     pytest.fail(f"{label} was never offered.")
