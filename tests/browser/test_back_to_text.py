@@ -87,6 +87,8 @@ def expect_back_to_leave_the_chapter(page):
 def test_going_back_restores_the_place_and_leaves_no_extra_history_entry(open_chapter, name, go_back):
     page = open_chapter("/retries")
     link = find_link(page, name)
+    # Have the run cached. A large one is made at low priority, which can outlast `expect` on a busy machine.
+    page.request.get(link.get_attribute("href"), timeout=60_000)
     link.evaluate("link => link.scrollIntoView({ block: 'center' })")
     place = link.bounding_box()
 
