@@ -31,6 +31,7 @@ def test_pdf_gets_a_question_and_notes_between_its_pages_and_is_replaced(open_pa
     page.keyboard.type("Say hello.")
     expect(page.locator(".preview-notes")).to_contain_text("Say hello.")
     cards.filter(has_text="Acks").get_by_role("button", name="Question").click()
+    page.get_by_role("button", name="On a slide of its own").click()
     first_titles = ["Q&A 3", "Page 1 · Queues", "Page 2 · Acks", "A question", "Page 3 · Retries"]
     expect(titles).to_have_text(first_titles)
     expect(page.locator("h1")).to_have_text("Q&A 3")

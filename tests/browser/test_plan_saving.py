@@ -271,7 +271,7 @@ def test_a_draft_that_is_restored_after_a_conflict_gets_the_warning_again(page, 
 
 
 def delete(page):
-    page.get_by_text("Delete", exact=True).click()
+    page.locator(".delete-slot").get_by_text("Delete", exact=True).click()
     button(page, "Delete this plan for good").click()
 
 
@@ -540,7 +540,7 @@ def test_the_first_save_leaves_the_save_button_in_place(teach_page):
 
     save(teach_page)
 
-    expect(teach_page.get_by_text("Delete", exact=True)).to_be_visible()
+    expect(teach_page.locator(".delete-slot").get_by_text("Delete", exact=True)).to_be_visible()
     assert button(teach_page, "Save").bounding_box() == place
 
 

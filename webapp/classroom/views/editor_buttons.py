@@ -5,7 +5,7 @@ from typing import Any
 from flask import Blueprint, render_template, request
 
 from webapp.classroom.library import plan_library
-from webapp.classroom.library.editing import image_edits, page_edits, run_edits, slide_edits
+from webapp.classroom.library.editing import deletions, image_edits, page_edits, run_edits, slide_edits
 from webapp.classroom.library.editing.slide_edits import Change, Draft, Edit, EditError
 from webapp.classroom.library.images import pdf_lookup
 from webapp.classroom.limits import MAX_SLIDES
@@ -19,8 +19,8 @@ bp.before_request(allow_plan_text)
 bp.before_request(plan_library.require_instructor)
 bp.after_request(identity.private)
 
-ADDITIONS = (*slide_edits.TEMPLATES, "note", "run", "address", "image", "screenshot")
-ARRANGEMENTS = ("leave-out", "put-back", "move", "confirm")
+ADDITIONS = (*slide_edits.TEMPLATES, "page-question", "note", "run", "address", "image", "screenshot")
+ARRANGEMENTS = ("delete", "leave-out", "put-back", "move", "confirm")
 
 
 @bp.get("/runs")
@@ -33,7 +33,7 @@ def list_runs() -> str:
 def edit() -> dict[str, Any] | tuple[dict[str, str], int]:
     """Return the edit that would `add` something to the text in `plan`, at the `cursor` or `after` a slide.
 
-    Instead of `add`, `arrange` names one of `page_edits`, for the slide `after` and a `page`.
+    Instead of `add`, `arrange` is "delete" or one of `page_edits`, for the slide `after` and a `page`.
     Offsets count UTF-16 code units, as JavaScript does. The query names the plan, as it does for the preview.
     """
     validate_form("plan", "add", "cursor", "after", "run", "name", "path", "arrange", "page")
@@ -49,6 +49,8 @@ def edit() -> dict[str, Any] | tuple[dict[str, str], int]:
 def _find_arrangement(draft: Draft) -> Edit:
     arrangement = read_choice("arrange", ARRANGEMENTS)
     index = read_integer("after", high=len(draft.slides) - 1)
+    if arrangement == "delete":
+        return deletions.delete(draft, index)
     if arrangement == "leave-out":
         return page_edits.leave_out(draft, index)
     if arrangement == "confirm":
@@ -72,6 +74,8 @@ def _find_edit(draft: Draft) -> Edit:
         return image_edits.add_image(draft, offset, name, path)
     at_cursor = draft.find_slide(draft.find_line(offset))
     index = read_integer("after", high=len(draft.slides) - 1, default=str(at_cursor))
+    if addition == "page-question":
+        return slide_edits.add_page_question(draft, index)
     if addition == "note":
         return slide_edits.add_note(draft, index)
     if addition == "run":

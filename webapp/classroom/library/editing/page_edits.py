@@ -6,7 +6,8 @@ As in `slide_edits`, the result is read again, and is used only if it has exactl
 import re
 from dataclasses import replace
 
-from webapp.classroom.library.editing.slide_edits import Change, Content, Draft, Edit, EditError, Offer
+from webapp.classroom.library.editing.slide_edits import Draft, Edit, EditError
+from webapp.classroom.library.editing.undoable_edits import UNSAFE, require_slides, rewrite
 from webapp.classroom.limits import MAX_SLIDES
 from webapp.classroom.slides import pdf_stops
 from webapp.classroom.slides.page_ranges import PageBlock, PageRange
@@ -14,9 +15,6 @@ from webapp.classroom.slides.pdf_stops import Stop, join
 from webapp.classroom.slides.plan_blocks import Block
 from webapp.classroom.slides.plan_directives import Directive
 from webapp.classroom.slides.plan_lines import Line
-
-CONTEXT_CHARACTERS = 20  # Undo is offered only while a change's text is intact, so even a deletion needs some text.
-UNSAFE = "That would also change another slide. Fix any mistakes that the preview lists, or edit the text instead"
 
 
 class _Pdf:
@@ -58,6 +56,11 @@ class _Pdf:
         return pdf_stops.write(self.head, stops or list(self.stops.values()), self.tail, self.source)
 
 
+def join_ranges(draft: Draft, index: int) -> str:
+    """Return a draft's text with the PDF at `index` in as few ranges as possible. The caller must check its slides."""
+    return _Pdf(draft, index).write()
+
+
 def leave_out(draft: Draft, index: int) -> Edit:
     """Return the edit that takes the page at `index` out of the plan. The slides after it stay, and keep its flag."""
     pdf = _Pdf(draft, index)
@@ -79,7 +82,7 @@ def leave_out(draft: Draft, index: int) -> Edit:
     pdf.stops[max(earlier, default=min(pdf.stops))].needs_check |= stop.needs_check and bool(stop.after)
     lines = pdf.stops[earlier[-1]].after if earlier else pdf.head
     lines[:] = join(lines, stop.above, stop.below, stop.after)
-    return _check(draft, pdf.write(), expected, f"Page {stop.number} is left out.")
+    return rewrite(draft, pdf.write(), expected, f"Page {stop.number} is left out.")
 
 
 def put_back(draft: Draft, index: int, number: int) -> Edit:
@@ -101,7 +104,7 @@ def put_back(draft: Draft, index: int, number: int) -> Edit:
     expected = list(draft.slides)
     expected.insert(position, Block(0, directive=stop.directive or Directive(), screen=screen))
     optional = ", as an optional page" if stop.directive and stop.directive.flags else ""
-    return _check(draft, text, expected, f"Page {number} is back{optional}.")
+    return rewrite(draft, text, expected, f"Page {number} is back{optional}.")
 
 
 def move(draft: Draft, index: int, number: int) -> Edit:
@@ -119,7 +122,7 @@ def move(draft: Draft, index: int, number: int) -> Edit:
     text = pdf.write()
     if expected[moved]:
         text = _move_slides(Draft(text, draft.pdfs), expected, moved, target)
-    return _check(draft, text, expected, f"Moved {'to' if index in pdf.stops else 'after'} page {number}.")
+    return rewrite(draft, text, expected, f"Moved {'to' if index in pdf.stops else 'after'} page {number}.")
 
 
 def confirm(draft: Draft, index: int) -> Edit:
@@ -128,7 +131,7 @@ def confirm(draft: Draft, index: int) -> Edit:
     if not (isinstance(page, PageBlock) and page.checked_line):
         raise EditError("This slide has no flag")
     lines[page.pages.line_number - 1] = re.sub(r"(?i)&check(?=>?\)\s*$)", "", lines[page.pages.line_number - 1])
-    return _check(draft, "\n".join(lines), list(draft.slides), f"Page {page.number} is checked.")
+    return rewrite(draft, "\n".join(lines), list(draft.slides), f"Page {page.number} is checked.")
 
 
 def _has_own(page: Block) -> bool:
@@ -160,41 +163,16 @@ def _move_additions(pdf: _Pdf, slides: list[Block], index: int, target: int) -> 
 
 def _move_slides(draft: Draft, slides: list[Block], moved: slice, target: int) -> str:
     """Return a draft's text with some slides directly after the page at `target`, and move them in `slides` too."""
-    _require(draft, slides)
+    require_slides(draft, slides)
     starts = [*(slide.line_number - 1 for slide in draft.slides), len(draft.lines)]
     lines = draft.lines[starts[moved.start] : starts[moved.stop]]
     has_start = lines[0].startswith("---") or (lines[0].startswith("#") and draft.slides[moved.start].heading)
     rest = Draft("\n".join(draft.lines[: starts[moved.start]] + draft.lines[starts[moved.stop] :]), draft.pdfs)
     blocks = slides[moved]
     del slides[moved]
-    _require(rest, slides)
+    require_slides(rest, slides)
     target -= len(blocks) if target >= moved.stop else 0
     slides[target + 1 : target + 1] = blocks
     pdf = _Pdf(rest, target)
     pdf.stops[target].after = join([] if has_start else ["---"], lines, pdf.stops[target].after)
     return pdf.write()
-
-
-def _require(draft: Draft, expected: list[Block]) -> None:
-    def describe(slide: Block) -> tuple[Content, int, int]:
-        return Content.of(slide), sum(len(line.pauses) for line in slide.screen), len(slide.mistakes)
-
-    if list(map(describe, draft.slides)) != list(map(describe, expected)):
-        raise EditError(UNSAFE)
-
-
-def _check(draft: Draft, text: str, expected: list[Block], message: str) -> Edit:
-    """Return the edit that gives a draft this text, if that has the expected slides."""
-    _require(Draft(text, draft.pdfs), expected)
-    old = draft.text
-    start = max(_count_shared(old, text) - CONTEXT_CHARACTERS, 0)
-    tail = max(_count_shared(old[start:][::-1], text[start:][::-1]) - CONTEXT_CHARACTERS, 0)
-    change = Change(start, len(old) - tail, text[start : len(text) - tail])
-    undo = Change(start, len(text) - tail, old[start : len(old) - tail])
-    return Edit((change,), offer=Offer(message, "Undo", undo))
-
-
-def _count_shared(first: str, second: str) -> int:
-    """Return how many characters two texts have before their first difference."""
-    length = min(len(first), len(second))
-    return next((index for index in range(length) if first[index] != second[index]), length)

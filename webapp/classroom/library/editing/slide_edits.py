@@ -82,11 +82,9 @@ class Content(NamedTuple):
 
 
 NOTE_PLACEHOLDER = "Only you see this."
+QUESTION = NewSlide("? Your question\n- An option\n- [x] The right option\n- Another option", "Your question")
 TEMPLATES = {
-    "question": NewSlide(
-        "## A question\n<!-- 2 min -->\n? Your question\n- An option\n- [x] The right option\n- Another option",
-        "Your question",
-    ),
+    "question": NewSlide(f"## A question\n<!-- 2 min -->\n{QUESTION.text}", QUESTION.placeholder),
     "slide": NewSlide("## Your title\n<!-- 2 min -->\nText for the projector.\n\nNote: A speaker note.", "Your title"),
 }
 
@@ -149,6 +147,11 @@ class Draft:
         before, rest = map(self._indent, slide.split_range())
         return Change(start, end - 1, f"{before}\n\n{self._indent(paragraph)}\n\n{rest}", rest)
 
+    def replace_lines(self, first: int, last: int, text: str) -> Change:
+        """Return the change that replaces the lines from `first` to `last`. An empty text removes them."""
+        start, end = self._line_starts[first - 1], min(self._line_starts[last], len(self.text))
+        return Change(start, end, text and f"{self._indent(text)}\n")
+
     def keeping_headings(self, changes: list[Change]) -> Iterable[Change]:
         """Yield some changes, and then each with the setting that keeps a deck's headings as slides beside "---"."""
         yield from changes
@@ -182,6 +185,24 @@ def add_slide(draft: Draft, index: int, slide: NewSlide) -> Edit:
         f"A slide added below line {draft.find_last_line(index)} would be hidden, or would change the slides around "
         'it. Fix any mistakes that the preview lists, or type it below a line of "---"'
     )
+
+
+def add_page_question(draft: Draft, index: int) -> Edit:
+    """Return the edit that asks a question on the page at `index`, above its notes. Raises EditError."""
+    page = draft.slides[index]
+    if not isinstance(page, PageBlock) or page.has_question:
+        raise EditError("Only a page of a PDF that has no question can get one. Put this one on a slide of its own")
+    if page.is_last:  # A list below the range would become more options, unless dashes come between them.
+        texts = (QUESTION.text, f"{QUESTION.text}\n\n---")
+        changes = [draft.insert_paragraph(page.pages.line_number, text) for text in texts]
+    else:
+        changes = [draft.append_paragraph(index, QUESTION.text)]
+    expected = draft.contents[index]._replace(questions=Draft(QUESTION.text).contents[0].questions)
+    for change in draft.keeping_headings(changes):
+        changed = draft.after(change)
+        if draft.differs_only_at(changed, index) and changed.contents[index] == expected:
+            return Edit((change,), QUESTION.placeholder)
+    raise EditError(f'Type this page\'s question after "?", below line {page.pages.line_number}')
 
 
 def add_note(draft: Draft, index: int) -> Edit:
