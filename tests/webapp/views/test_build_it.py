@@ -129,3 +129,19 @@ def test_the_excerpt_of_a_bug_keeps_its_indentation(client):
     excerpt = html.partition('id="explanation"')[2]  # Parsing would collapse the spaces.
     assert re.findall('class="indent">( *)<', excerpt) == ["", "    ", ""]
     assert parse_html(html).select_one("#answer strong").text == "Correct."
+
+
+@pytest.mark.sample("build-1", "build-mailer")
+@pytest.mark.parametrize("round", ROUNDS, ids=lambda round: round.slug)
+def test_the_guide_folds_what_a_later_round_adds_until_that_round(soup, round):
+    first_rounds = {"add_to_outbox": 2, "TimeoutError": 3, "InvalidAddress": 3, "mark_paid": 4, "READ COMMITTED": 5}
+    guide = soup(f"/build?round={round.number}").select_one("#view-guide")
+    guide.select("details")[-1].extract()  # The helpers' source names them all.
+    assert all(term in guide.text for term in first_rounds)
+
+    for fold in guide.select("details:not([open])"):
+        fold.extract()
+
+    shown = [term for term in first_rounds if term in guide.text]
+    assert shown == [term for term, first in first_rounds.items() if first <= round.number]
+    assert all(int(number) <= round.number for number in re.findall(r"round (\d)", guide.text))
