@@ -2,6 +2,7 @@
 // The progress page. An import sends the file's progress to the server, and puts its code in this browser's drafts.
 
 import { flush } from "../lib/saving.js";
+import { UNREACHABLE } from "../lib/status.js";
 import { importDrafts } from "../python/draft.js";
 import { parseCode } from "../python/versions.js";
 import { FLUSH_MS, fetchSaved, request } from "./export-progress.js";
@@ -42,7 +43,8 @@ async function importFile() {
   const response = await request(form.action, { method: "POST", body });
   const result = new URL(response.url);
   // The import may have created the learner, so only the page that it leads to can name them.
-  const page = new DOMParser().parseFromString(await response.text(), "text/html");
+  const page = new DOMParser().parseFromString(await response.text().catch(() => ""), "text/html");
+  if (!page.querySelector(".progress-page")) throw new Error(UNREACHABLE); // A Wi-Fi sign-in page has answered.
   const learner = page.getElementById("import")?.dataset.learner ?? null;
   const { added, aside, isStored } = importDrafts(files, saved.code ?? [], learner);
   if (!isStored)
@@ -52,6 +54,12 @@ async function importFile() {
   if (added) result.searchParams.set("added", String(added));
   if (aside) result.searchParams.set("aside", String(aside));
   location.assign(result);
+}
+
+/** Remove the report of an earlier import, and the query that would bring it back on a reload. */
+function clearLastImport() {
+  document.getElementById("imported")?.remove();
+  history.replaceState(null, "", location.pathname);
 }
 
 /** @param {Error} error */
@@ -73,6 +81,7 @@ form?.addEventListener("submit", (event) => {
   showBusy(true); // Each import from a browser without a cookie would make a learner of its own.
   importFile().catch((error) => {
     showBusy(false);
+    clearLastImport();
     showImportProblem(error);
   });
 });
