@@ -42,9 +42,9 @@ def solved_reviews(saved: Mapping[str, SavedPrediction]) -> dict[str, str]:
     }
 
 
-def goal_titles(slug: str | None = None) -> dict[str, str]:
-    """Return the goal titles by ID, for one chapter or for all."""
-    return {goal.id: goal.title for chapter in _chapters(slug) for goal in chapter.goals}
+def goal_titles() -> dict[str, str]:
+    """Return the goal titles by ID."""
+    return {goal.id: goal.title for chapter in contents.chapters_with_stage() for goal in chapter.goals}
 
 
 def predictions(slug: str | None = None) -> dict[str, Prediction]:

@@ -21,9 +21,17 @@ class Activity(NamedTuple):
     title: str
 
 
+class GoalSummary(NamedTuple):
+    """A goal, and the scene that sets it."""
+
+    title: str
+    scene_id: str
+    is_reached: bool
+
+
 @dataclass(frozen=True)
 class ChapterSummary:
-    """One row of the progress page. `goals` holds the titles of the goals reached."""
+    """One row of the progress page."""
 
     slug: str
     number: int | None
@@ -32,9 +40,12 @@ class ChapterSummary:
     predictions_answered: int
     predictions_right: int
     predictions_total: int
-    goals: list[str]
-    goals_total: int
+    goals: list[GoalSummary]
     skipped: list[Activity]
+
+    @property
+    def goals_reached(self) -> int:
+        return sum(goal.is_reached for goal in self.goals)
 
 
 @dataclass(frozen=True)
@@ -99,7 +110,7 @@ def summarize(progress: Progress) -> ProgressSummary:
         solved={slug: solved[slug] for slug in exercise_titles if slug in solved},
         exercise_titles=exercise_titles,
         exercise_paths={slug: curriculum.exercise_path(slug) for slug in exercise_titles},
-        goals_reached=sum(len(chapter.goals) for chapter in chapters),
+        goals_reached=sum(chapter.goals_reached for chapter in chapters),
         attempts=progress.attempts,
         best_score=max((attempt.score for attempt in finished_attempts), default=None),
         place=place if place_title else None,
@@ -109,7 +120,11 @@ def summarize(progress: Progress) -> ProgressSummary:
 
 def _summarize_chapter(progress: Progress, slug: str, title: str) -> ChapterSummary:
     predictions = curriculum.asked_predictions(slug)
-    goals = curriculum.goal_titles(slug)
+    goals = [
+        GoalSummary(goal.title, scene.id, goal.id in progress.goals)
+        for scene in contents.chapter(slug).scenes
+        for goal in scene.goals
+    ]
     verdicts = [progress.predictions[name].right for name in predictions if name in progress.predictions]
     return ChapterSummary(
         slug=slug,
@@ -119,8 +134,7 @@ def _summarize_chapter(progress: Progress, slug: str, title: str) -> ChapterSumm
         predictions_answered=len(verdicts) - verdicts.count(None),
         predictions_right=verdicts.count(True),
         predictions_total=len(predictions),
-        goals=[goal_title for goal_id, goal_title in goals.items() if goal_id in progress.goals],
-        goals_total=len(goals),
+        goals=goals,
         skipped=list(_find_skipped(progress, slug)),
     )
 

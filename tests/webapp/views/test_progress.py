@@ -8,6 +8,7 @@ from dataclasses import replace
 import pytest
 
 from lessons.quiz import MAX_ANSWER_LENGTH, QUESTIONS_PER_ATTEMPT
+from tests.markup import parse_html
 from tests.webapp.helpers import cookie_name
 from webapp import create_app
 from webapp.cli.maintenance import DEFAULT_PRUNE_DAYS
@@ -311,3 +312,14 @@ def test_a_new_answer_replaces_one_that_is_no_longer_an_option(client):
     client.post(f"/{slug}/questions/{name}", data={"answer": WRONG_ANSWER})
 
     assert [saved["answer"] for saved in exported(client)["predictions"]] == [WRONG_ANSWER]
+
+
+def test_every_goal_is_named_and_links_to_its_scene_whether_or_not_it_was_reached(client):
+    upload(client, FILE)
+
+    rows = parse_html(client.get("/progress").text).select("[aria-labelledby=h-goals] li")
+
+    assert [row.a.text for row in rows] == list(curriculum.goal_titles().values())
+    assert [row.span.text for row in rows] == ["Reached:"] + ["Not reached:"] * (len(rows) - 1)
+    links = {row.a.text: row.a["href"] for row in rows}
+    assert links["Finish a job whose worker crashed."] == "/job-queue#drive-the-queue"
