@@ -17,7 +17,7 @@ from webapp.classroom.slides.plan_syntax import split_blocks
 
 @dataclass(frozen=True)
 class ListedRun:
-    """A run from a chapter's plan. `slide` is its text for another plan, without the chapter's notes."""
+    """A run from a chapter's plan. `slide` is its text for another plan, with its notes."""
 
     title: str
     summary: str
@@ -35,7 +35,8 @@ def list_runs() -> dict[str, dict[str, ListedRun]]:
         for block in blocks:
             directive = block.directive
             if directive.url and not {"work", "optional"}.intersection(directive.flags):
-                slide = NewSlide(f"## {block.heading}\n{directive}\n{block.screen_text}".strip())
+                screen = f"## {block.heading}\n{directive}\n{block.screen_text}".strip()
+                slide = NewSlide(f"{screen}\n\nNote:\n{block.notes_text}" if block.notes_text else screen)
                 summary = Markup(block.html.partition("</p>")[0]).striptags()
                 runs[f"{slug}-{len(runs) + 1}"] = ListedRun(block.title, summary, directive, slide)
     return chapters

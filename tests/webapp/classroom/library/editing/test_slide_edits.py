@@ -4,6 +4,7 @@ import pytest
 
 from tests.markup import parse_html
 from tests.webapp.classroom.conftest import JSON, KEY
+from webapp.classroom.library import plan_library
 from webapp.classroom.plans import lesson_plans
 
 CODE = "```python\njob = q.claim()\n# send it\n---\n\nsend(job)\n```"
@@ -106,9 +107,11 @@ def test_a_slide_that_would_be_hidden_by_a_mistake_is_refused(author):
 
 
 @pytest.mark.integration
-def test_every_listed_run_can_be_added_to_a_plan_and_to_a_deck(app, author):
+def test_every_listed_run_can_be_added_with_its_notes_to_a_plan_and_to_a_deck(app, author):
     buttons = parse_html(author.get("/teach/plans/runs").text).select("[data-run]")
     assert len(buttons) > 20
+    chapters = (parse(app, text) for text in plan_library.read_chapter_plans().values())
+    in_chapters = {(item.url, item.notes) for plan in chapters for item in plan.items}
 
     for text in ("# Talk\n", DECK):
         for button in buttons:
@@ -116,6 +119,8 @@ def test_every_listed_run_can_be_added_to_a_plan_and_to_a_deck(app, author):
         items = parse(app, text).items
         assert [item.title for item in items] == [button.b.text for button in buttons]
         assert all(item.has_run for item in items)
+        assert all((item.url, item.notes) in in_chapters for item in items)
+        assert sum(bool(item.notes) for item in items) > 20
 
 
 @pytest.mark.parametrize(
