@@ -10,16 +10,16 @@ import pypdfium2 as pdfium
 from PIL import Image, ImageChops
 from pypdfium2 import raw
 
-from webapp.classroom.limits import MAX_PAGE_CHARACTERS
+from webapp.classroom.limits import MAX_PAGE_CHARACTERS, MAX_SLIDES
 from webapp.classroom.pictures import page_labels, pdf_comments, pdf_links, pdf_titles
 from webapp.classroom.pictures.models import ConversionError
 
 DAMAGED = "is a damaged PDF. Save it again from the program that made it"
 HAS_NOTES = (
-    "is so wide that it seems to have Beamer's notes beside its slides, where the class would see them. "
-    'Compile it without "show notes on second screen"'
+    "seems to have notes beside its slides, where the class would see them: page {} is as wide as two slides. "
+    'Turn off "show notes on second screen" in Beamer or Typst, or else save it with 16:9 pages'
 )
-MAX_BEAMER_RATIO = 2.4  # Two 5:4 screens side by side are 2.5 times as wide as they're high.
+MAX_PAGE_RATIO = 2.45  # Of width to height. "21:9" screens have up to 2.4, and two 5:4 slides side by side have 2.5.
 SCREEN_PX = (1920, 1080)
 MIN_CONTRAST = 8  # Of 255. Anything fainter looks like one flat color.
 MAX_EXAMINED_CHARACTERS = 4 * MAX_PAGE_CHARACTERS
@@ -31,13 +31,13 @@ Texts = dict[int, dict[int, tuple[int, int, int, int]]]
 
 
 def count_pages(path: str) -> int:
-    """Return the number of pages in the PDF at a path. Raises ConversionError, also if it has Beamer's notes."""
+    """Return the number of pages in the PDF at a path. Raises ConversionError, also for notes beside a slide."""
     pdf = _open(path)
-    # `render_page` reports a damaged page, and LaTeX's name is valid text.
-    with suppress(pdfium.PdfiumError, UnicodeDecodeError):
-        width, height = pdf.get_page_size(0)
-        if width > MAX_BEAMER_RATIO * height and "LaTeX" in pdf.get_metadata_value("Creator"):
-            raise ConversionError(HAS_NOTES)
+    for index in range(min(len(pdf), MAX_SLIDES)):
+        with suppress(pdfium.PdfiumError):  # `render_page` reports a damaged page.
+            width, height = pdf.get_page_size(index)
+            if width > MAX_PAGE_RATIO * height:
+                raise ConversionError(HAS_NOTES.format(index + 1))
     return len(pdf)
 
 

@@ -160,24 +160,30 @@ def test_page_element_stays_as_earlier_releases_write_and_read_it():
     assert page_labels.read(earlier + b"</x:xmpmeta>") == ("a < b", True, "", ())
 
 
-@pytest.mark.parametrize(
-    ("creator", "width", "has_notes"),
-    [
-        ("(LaTeX with Beamer class)", 1012, True),
-        ("(LaTeX with Beamer class)", 945, False),
-        ("(Keynote)", 1440, False),
-        ("<FEFFD800>", 1440, False),
-    ],
-)
-def test_only_latex_pages_as_wide_as_two_screens_are_refused(tmp_path, creator, width, has_notes):
+@pytest.mark.parametrize("creator", ["(LaTeX with Beamer class)", "(Typst 0.15.1)", "(Quartz)"])
+@pytest.mark.parametrize("slide_ratio", [5 / 4, 4 / 3, 16 / 9])
+def test_pages_as_wide_as_two_slides_are_refused_whatever_made_them(tmp_path, creator, slide_ratio):
     file = tmp_path / "a.pdf"
-    file.write_bytes(make_wide_pdf(creator, width))
+    file.write_bytes(make_wide_pdf(creator, 2 * slide_ratio * 405))
 
-    if has_notes:
-        with pytest.raises(ConversionError, match="show notes on second screen"):
-            pdf_rendering.count_pages(str(file))
-    else:
-        assert pdf_rendering.count_pages(str(file)) == 1
+    with pytest.raises(ConversionError, match="show notes on second screen"):
+        pdf_rendering.count_pages(str(file))
+
+
+def test_notes_beside_a_slide_are_found_after_an_ordinary_cover(tmp_path):
+    file = tmp_path / "a.pdf"
+    file.write_bytes(make_pdf("Cover", Page(text("Slide"), "/MediaBox [0 0 1440 405]")))
+
+    with pytest.raises(ConversionError, match="page 2 is as wide as two slides"):
+        pdf_rendering.count_pages(str(file))
+
+
+@pytest.mark.parametrize("ratio", [16 / 10, 16 / 9, 21 / 9, 3440 / 1440, 3840 / 1600])
+def test_wide_slides_are_accepted(tmp_path, ratio):
+    file = tmp_path / "a.pdf"
+    file.write_bytes(make_wide_pdf("(LaTeX with Beamer class)", ratio * 405))
+
+    assert pdf_rendering.count_pages(str(file)) == 1
 
 
 @pytest.mark.parametrize(

@@ -214,7 +214,7 @@ def test_command_exports_a_pdf_and_names_what_is_wrong_with_one(tmp_path, monkey
         ("a.pdf", b"<html>Sign in</html>", "is a damaged PDF"),
         ("a.pdf", make_pdf(*["x"] * 501), "has 501 pages"),
         ("a.pdf", make_pdf("New", "x").replace(b"6 0 R]", b"9 0 R]"), "its page 2 is damaged"),
-        ("a.pdf", make_wide_pdf("(LaTeX with Beamer class)"), 'without "show notes on second screen"'),
+        ("a.pdf", make_wide_pdf("(Typst 0.15.1)"), 'Turn off "show notes on second screen"'),
         ("a.zip", make_zip({"a.md": "# A\n![](b.pdf)", "b.pdf": make_locked_pdf()}), '"b.pdf", which needs a pass'),
         ("a.zip", make_zip({"week 3/b.pptx": "x"}), '"week 3/b.pptx", which is a PowerPoint'),
         ("a.PNG", b"\x89PNG", "is an image"),
