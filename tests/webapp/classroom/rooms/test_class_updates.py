@@ -378,6 +378,7 @@ def test_a_class_is_updated_from_its_speaker_window_without_javascript(voting):
 
     status = done.select_one(".rooms [role=status]")
     assert "The class is updated. Students keep 1 changed or deleted slide" in " ".join(status.text.split())
+    assert "They get a correction only if you show it." in status.text
     assert status.a["href"] == f"{voting.teach_url}/handout"
     assert [item.title for item in voting.room.plan.items] == ["Welcome"]
 
