@@ -25,7 +25,7 @@ from webapp.classroom.plans import crash_votes, locations, poll_questions
 from webapp.classroom.plans.locations import InvalidLocationError, Location
 from webapp.classroom.plans.models import Pause, Plan, PlanItem, PollQuestion
 from webapp.classroom.plans.poll_questions import InvalidQuestionError
-from webapp.classroom.slides import page_ranges, slide_html
+from webapp.classroom.slides import below_question, page_ranges, slide_html, slide_pauses
 from webapp.classroom.slides.dialects import Kind
 from webapp.classroom.slides.plan_blocks import Block
 from webapp.classroom.slides.plan_directives import Directive
@@ -212,6 +212,9 @@ def _resolve(block: Block, previous_title: str, left_out: list[Omission]) -> Pla
             message = "names the run's last step, but the run starts at step 1, so that the vote comes first"
             left_out.append(Omission(line_number, message))
         entry.location = location
+        block, omissions = _hold_back_answer(block, location)
+        entry.block = block
+        left_out += omissions
         # The question's name is checked first, because it decides which run `steps=` refers to.
         question = _find_lesson_question(block, location)
         item = _build_item(block, location, previous_title)
@@ -227,6 +230,17 @@ def _resolve(block: Block, previous_title: str, left_out: list[Omission]) -> Pla
         line_number = block.questions[-1].line_number if block.questions else line_number
         entry.problem = _problem(line_number, f"has an invalid question. {error}")
     return entry
+
+
+def _hold_back_answer(block: Block, location: Location) -> tuple[Block, list[Omission]]:
+    """Return a block that shows nothing below its question before the results, and what the preview says about it."""
+    is_work = "work" in block.directive.flags
+    shows_task_first = is_work and location.run and location.run.scenario.puzzle
+    if isinstance(block, page_ranges.PageBlock) or (location.step and not shows_task_first):
+        return block, []  # A PDF's page has no text of its own, and all of a run's text waits anyway.
+    if location.url and not is_work:
+        return below_question.move_to_notes(block)
+    return below_question.hold_back(block)
 
 
 def _build_item(block: Block, location: Location, previous_title: str) -> PlanItem:
@@ -265,6 +279,8 @@ def _build_item(block: Block, location: Location, previous_title: str) -> PlanIt
     default_title = "A question" if block.has_question else previous_title
     has_own_title = bool(block.title or location.title or block.has_question)
     default_html = f"<p>{escape(location.summary)}</p>" if location.summary and not is_run else ""
+    is_all_held_back = block.has_question and location.step and not block.has_pauses
+    html = slide_pauses.open_details(block.html) if is_all_held_back else block.html
     item = PlanItem(
         title=block.title or location.title or default_title,
         url=location.url,
@@ -275,7 +291,7 @@ def _build_item(block: Block, location: Location, previous_title: str) -> PlanIt
         is_optional="optional" in directive.flags,
         is_puzzle=bool(location.run and location.run.scenario.puzzle),
         has_code=location.has_code,
-        html=block.html or default_html,
+        html=html or default_html,
         notes=block.notes_text,
         notes_html=block.notes_html,
         is_title_shown=block.is_title_shown and has_own_title,

@@ -109,7 +109,7 @@ class PlanItem:
     between its `stops`. Slides and pages have only step 0. `html` is the item's text, already escaped.
 
     `html` and `title` have only what comes before the first of the `pauses`, which Next shows after the item's vote.
-    A run or a work period has no pauses.
+    A run has no pauses. A work period has one only below its question, and the start of the work shows it.
 
     An item with `is_activity` ends in a work period of `minutes`, in which students solve the `exercise`, reach the
     `goals` of the page, or pass the `rounds` of /build (given by their slugs).
@@ -155,6 +155,11 @@ class PlanItem:
         """The URL that opens at the heading of the item's scene. Without it, a phone scrolls past the scene's goals."""
         address = Address.parse(self.url)
         return str(address.with_fragment(address.query.get("scene", "")))
+
+    @property
+    def whole_html(self) -> str:
+        """The item's text after its last pause."""
+        return self.html_at(len(self.pauses))
 
     def html_at(self, pause: int) -> str:
         """Return the item's text once this many of its pauses have been shown."""

@@ -115,6 +115,6 @@ def _find_kept_images(plan: Plan, old: Version) -> dict[str, str]:
     """Return the old version's images that the opening screen and the former items have pinned. Their paths are IDs."""
     parts = [plan.html]
     for item in (each.item for each in plan.former_items):
-        parts += [item.html_at(len(item.pauses)), item.question.html if item.question else ""]
+        parts += [item.whole_html, item.question.html if item.question else ""]
     pinned = set(re.findall(r' src="(\w+)"', "".join(parts)))
     return {image_id: image_id for image_id in old.image_ids.values() if image_id in pinned}

@@ -317,11 +317,11 @@ def _advance(plan: Plan, state: State, now: int) -> Move:
     item = state.find_item(plan)
     if state.step < item.last_step:
         return Move("Show the next step", replace(state, phase="showing", step=step_after(item.stops, state.step)))
+    if item.is_activity:  # Its screen has all of the item's text, so a pause needs no press of its own.
+        working = replace(state, phase="working", pause=0, work_ends_at=now + 60 * item.minutes)
+        return Move(f"Start the work period ({item.minutes} min)", working)
     if state.pause < len(item.pauses):
         return Move("Show the next part", replace(state, phase="showing", pause=state.pause + 1))
-    if item.is_activity:
-        working = replace(state, phase="working", work_ends_at=now + 60 * item.minutes)
-        return Move(f"Start the work period ({item.minutes} min)", working)
     return _next_item(plan, state, now)
 
 

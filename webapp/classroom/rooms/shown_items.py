@@ -37,6 +37,8 @@ class ShownItem:
     @property
     def html(self) -> str:
         """The item's text, up to the last pause that is shown."""
+        if any(state.phase == "working" for state in self.states):
+            return self.item.whole_html
         return self.item.html_at(max(state.pause for state in self.states))
 
     @property

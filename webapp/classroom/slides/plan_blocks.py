@@ -6,7 +6,7 @@ from urllib.parse import unquote
 
 from webapp.classroom.slides import plan_markup, plan_notes, slide_html, slide_pauses
 from webapp.classroom.slides.plan_directives import Directive
-from webapp.classroom.slides.plan_lines import Line, read_lines
+from webapp.classroom.slides.plan_lines import HEADING, Line, read_lines
 
 
 @dataclass(frozen=True)
@@ -118,6 +118,18 @@ class Block:
         return bool(self.questions or self.directive.question)
 
     @property
+    def asked_at(self) -> int:
+        """The number of the line that asks its question, or 0. A directive directly above a heading goes with it."""
+        if self.questions:
+            return self.questions[-1].line_number
+        if not self.directive.question:
+            return 0
+        first = self.screen[0] if self.is_in_deck and self.screen else None
+        if first and first.number == self.directive_line_number + 1 and HEADING.match(first.text):
+            return first.number
+        return self.directive_line_number
+
+    @property
     def has_pauses(self) -> bool:
         return bool(self.heading_pauses) or any(line.pauses for line in self.screen)
 
@@ -133,6 +145,8 @@ class Block:
             pauses = tuple(index + len("# ") for index in self.heading_pauses)
             lines = [Line(self.line_number, f"# {self.heading}", pauses=pauses), *lines]
         html = slide_pauses.render(lines, self.keeps_line_breaks)
+        if self.has_question:
+            html = slide_pauses.open_details(html, slide_pauses.find_first_pause(html))
         if self.is_in_deck or self.heading_pauses:
             title, html, is_taken_out = slide_pauses.split_title(html)
             return title, slide_html.demote_headings(html), is_taken_out

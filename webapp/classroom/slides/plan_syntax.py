@@ -86,7 +86,6 @@ def _build_outline(cursor: Cursor, kind: Kind, front_matter: Settings | None, st
     for block in blocks:
         block.keeps_line_breaks = dialect.keeps_line_breaks
         pauses.mark_bullets(block, dialect)
-        pauses.mark_details(block)
     _share_definitions(blocks)
     left_out = cursor.left_out + [doubt for block in blocks for doubt in plan_leaks.check(block)]
     items = [block for block in blocks if block.is_slide]

@@ -29,7 +29,7 @@ ATTRIBUTES = {
     "td": ("colspan", "rowspan"),
     "th": ("colspan", "rowspan"),
 }
-SIMPLE_TAG = re.compile(r'</?([a-z0-9]+)(?: (?:href|title|src|alt|width|height|start|colspan|rowspan|open)="[^"]*")*>')
+SIMPLE_TAG = re.compile(r'</?([a-z0-9]+)(?: (?:href|title|src|alt|width|height|start|colspan|rowspan)="[^"]*")*>')
 HTML_LINE = rf"^[ \t]*</?(?:{BLOCK_ELEMENTS})(?=[ >])[^\n]*(?:\n|$)"
 # As in Pandoc, there is no space inside the dollar signs and no digit after them, so "$5 or $10" isn't math.
 MATH = r"(?<![\w$])\$(?![\s$])(?:(?!<!--|</)[^$`\n]){1,500}+(?<!\s)\$(?![\w$])"
@@ -154,9 +154,8 @@ def _filter_attribute(element: str, name: str, value: str) -> str | None:
 _parsers = {hard_wrap: _create_parser(hard_wrap) for hard_wrap in (False, True)}
 _sanitizer = nh3.Cleaner(
     tags=set(ELEMENTS),
-    # The classes color code, and `open` follows a vote. An author's own never get this far.
-    attributes={"*": set(), "i": {"class"}, "code": {"class"}, "details": {"open"}}
-    | {name: set(kept) for name, kept in ATTRIBUTES.items()},
+    # The classes color code. An author's own never get this far.
+    attributes={"*": set(), "i": {"class"}, "code": {"class"}} | {name: set(kept) for name, kept in ATTRIBUTES.items()},
     attribute_filter=_filter_attribute,
     url_schemes={*nh3.ALLOWED_URL_SCHEMES, "data"},
     link_rel=None,

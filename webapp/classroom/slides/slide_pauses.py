@@ -74,6 +74,16 @@ def cut(html: str) -> tuple[str, list[tuple[int, str]]]:
     return first, [(start, whole[start:end] + closing) for (start, _), (end, closing) in pairwise(cuts)]
 
 
+def find_first_pause(html: str) -> int:
+    """Return the index at which the HTML that waits for a press starts, or its length if none does."""
+    return next((start for start, _ in cut(html)[1]), len(html))
+
+
+def open_details(html: str, start: int = 0) -> str:
+    """Open each <details> from an index on. An answer that has waited is meant to be read, even with a clicker."""
+    return html[:start] + TOKEN.sub(lambda tag: '<details open="">' if tag[0] == "<details>" else tag[0], html[start:])
+
+
 def _find_places(markdown: str, lines: Sequence[Line]) -> list[int]:
     """Return the index of the text that follows each pause."""
     places: list[int] = []

@@ -260,7 +260,7 @@ def test_the_preview_shows_the_notes(author):
     )
 
 
-BEFORE_THE_VOTE = "The class sees this text before the vote. Put an explanation below “Note:”."
+BEFORE_THE_VOTE = "The class sees this text before the vote. Put an explanation below the options."
 OWN_QUESTION = "? Who acks?\n- The queue\n- [x] The worker"
 ITEM_TEXT = "The second is right."
 
@@ -281,8 +281,17 @@ def shows_text_before_the_vote(classroom):
     return False
 
 
-def test_the_preview_warns_about_an_explanation_below_a_questions_options(author):
-    assert read_hints(author, f"## Acks\n{OWN_QUESTION}\n\n{ITEM_TEXT}") == [BEFORE_THE_VOTE]
+@pytest.mark.parametrize(
+    ("directive", "moment"),
+    [("", "After the results and 1 press of Next"), ("<!-- work /build -->", "When the work starts")],
+)
+def test_the_preview_says_when_the_text_below_a_question_appears(author, directive, moment):
+    plan = f"## Acks\n{directive}\n{OWN_QUESTION}\n\n{ITEM_TEXT}"
+    preview = page(author.post("/teach/plans/preview", data={"plan": plan}))
+
+    assert read_hints(author, plan) == []
+    assert preview.select_one(".preview-question + p").text.strip() == f"{moment}, the slide shows:"
+    assert preview.select_one(".preview-question + p + .slide-text").text.strip() == ITEM_TEXT
 
 
 @pytest.mark.parametrize("question", ["own", "quiz"])

@@ -60,11 +60,12 @@ def write_deck(rng, tool, reached):
     separator = "---"
     for item in range(4):
         parts += [separator, f"WORD{item}x0"]
-        if rng.random() < 0.5:
-            parts += [QUESTION, "Text."]
+        asks = rng.random() < 0.5
+        if asks:
+            parts += [QUESTION, f"WORD{item}x1"]
             reached["question"] += 1
-        counts.append(rng.randint(0, 3))
-        for pause in range(1, counts[-1] + 1):
+        counts.append(asks + rng.randint(0, 3))
+        for pause in range(asks + 1, counts[-1] + 1):
             parts.append(rng.choice(HIDDEN).format("PRIVATE"))
             is_own = rng.random() < 0.4
             parts.append(rng.choice(own_pauses if is_own else TAG_PAUSES).format(f"WORD{item}x{pause}"))

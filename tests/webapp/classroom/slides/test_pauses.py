@@ -67,7 +67,7 @@ def words(text):
         (f"{PLAN}A\n--\nB", ["A", "A B"]),
         (f"{DECK_MARKER}\nclass: center\n# Talk\n---\nA\n--\nB", ["A", "A B"]),
         (f"{MARP}- A\n\n* B\n  * C\n\n1) D", ["A", "A B", "A B C", "A B C D"]),
-        (f"{MARP}* A\n* B\n\n? Who?\n* Ada\n* [x] Bola\n\nC\n* D", ["A B C", "A B C D"]),
+        (f"{MARP}* A\n* B\n\n? Who?\n* Ada\n* [x] Bola\n\nC\n* D", ["A B", "A B C", "A B C D"]),
         (f"{DECK}* A\n* B", ["A B"]),
         (f"{DECK}A\n\nB{{.fragment}}", ["A", "A B"]),
         (f"{DECK}A .fragment[B]", ["A", "A B"]),
@@ -216,7 +216,7 @@ def test_details_below_a_question_wait_for_the_vote_and_then_show_open(start, qu
 def test_details_keep_the_other_pauses_of_their_line():
     text = f"{DECK}{QUESTION}\nA `<details>` <details>B</details> <details>C</details> D <b v-click>E</b>"
 
-    assert words(text) == [f"A <details>{rest}" for rest in ("", " B", " B C D", " B C D E")]
+    assert words(text) == ["Who acks?", "A <details> B C D", "A <details> B C D E"]
 
 
 @pytest.mark.parametrize("question", ["", QUESTION])

@@ -16,6 +16,8 @@ from webapp.classroom.slides.page_ranges import PageBlock
 from webapp.classroom.slides.plan_blocks import Block, Image
 
 MAX_TRIES = 12  # Each one reads the whole plan.
+OFFER_NOTES = ("The image is on the slide, where the class will see it.", "Move it to the notes")
+OFFER_BELOW = ("The image is above the question, so the class sees it during the vote.", "Show it after the results")
 BEFORE_PATH = r"""(?:\]\( *<?|src *= *["']?|url\(["']?|(?:\]|image): *["'<]?|background(?:-image)?=["'])"""
 
 
@@ -51,7 +53,7 @@ def _replace_sources(draft: Draft, sources: set[str], path: str) -> tuple[Change
 def add_image(draft: Draft, offset: int, file_name: str, path: str) -> Edit:
     """Return the edit that shows an image on the slide at `offset`, as near to it as possible. Raises EditError.
 
-    If the cursor is in the notes, the edit offers to move the image there.
+    It goes above the slide's question and outside its notes. If the cursor doesn't, the edit offers to move it there.
     """
     alt = " ".join(re.findall(r"[^\s!-/:-@[-`{-~]+", posixpath.splitext(file_name)[0])) or "image"
     markdown = f"![{alt}]({path})"
@@ -64,21 +66,27 @@ def add_image(draft: Draft, offset: int, file_name: str, path: str) -> Edit:
         return Edit((change,), alt, "Image added to a hidden slide.")
     if isinstance(draft.slides[index], PageBlock):  # A page fills its slide, so the image gets the next one.
         return add_slide(draft, index, NewSlide(markdown, alt))
-    in_notes = None
+    slide = draft.slides[index]
+    at_cursor = None  # The change that the cursor asked for, and the texts of the offer to make it.
     for place in islice(dict.fromkeys(_list_places(draft, index, line_number)), MAX_TRIES):
         change = draft.insert_paragraph(place, markdown)
         changed = draft.after(change)
         if not _adds_only_an_image(draft, changed, index):
             continue
         if changed.contents[index].notes != draft.contents[index].notes:
-            in_notes = in_notes or change
-            continue
-        offer = None
-        if in_notes:
-            move = change.then_instead(in_notes, draft.text)
-            offer = Offer("The image is on the slide, where the class will see it.", "Move it to the notes", move)
-        return Edit((change,), alt, "Image added. Type what it shows, as its alt text.", offer)
+            at_cursor = at_cursor or (change, OFFER_NOTES)
+        elif _waits_only_for_the_vote(slide, place):
+            at_cursor = at_cursor or (change, OFFER_BELOW)
+        else:
+            offer = at_cursor and Offer(*at_cursor[1], change.then_instead(at_cursor[0], draft.text))
+            return Edit((change,), alt, "Image added. Type what it shows, as its alt text.", offer)
     raise EditError(f"The slide at line {line_number} has no place for it. Put the cursor in a slide's text")
+
+
+def _waits_only_for_the_vote(slide: Block, line_number: int) -> bool:
+    """Return whether a line is below the instructor's own question, and not below one of their pauses."""
+    is_paused = any(line.pauses for line in slide.screen if line.number <= line_number)
+    return bool(slide.questions) and line_number >= slide.asked_at and not is_paused
 
 
 def _list_places(draft: Draft, index: int, line_number: int) -> Iterator[int]:
@@ -88,6 +96,8 @@ def _list_places(draft: Draft, index: int, line_number: int) -> Iterator[int]:
     lines = range(first, draft.find_last_line(index) + 1)
     line_number = max(line_number, first)
     yield line_number
+    if _waits_only_for_the_vote(slide, line_number):
+        yield slide.asked_at - 1
     code = {line.number for line in slide.screen + slide.notes if line.is_code}
     text = sorted({line.number for line in slide.screen if line.text.strip() and line.number in lines})
     # These are the ends of paragraphs, tables and code blocks.

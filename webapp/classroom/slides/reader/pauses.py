@@ -1,16 +1,13 @@
 """The pauses that depend on the lines around them, such as remark's "--" and Marp's bullets. See also `pause_tags`."""
 
-import re
 from bisect import bisect_left
 
 from webapp.classroom.limits import MAX_PAUSES
 from webapp.classroom.slides.dialects import Dialect
 from webapp.classroom.slides.plan_blocks import Block
-from webapp.classroom.slides.plan_lines import CODE_OR_ESCAPE, HEADING, LIST_ITEM, Line, Omission
+from webapp.classroom.slides.plan_lines import HEADING, LIST_ITEM, Line, Omission
 from webapp.classroom.slides.reader.cursor import Cursor, Notes
 
-DETAILS = re.compile(f"{CODE_OR_ESCAPE.pattern}|(?P<tag><details>)")
-OPEN = ' open=""'
 IGNORED = "has a pause, which is ignored on the opening screen, beside a run and in a work period. All the text shows"
 TOO_MANY = f"takes its slide over {MAX_PAUSES} pauses, so it appears with the last of them"
 
@@ -82,32 +79,10 @@ def mark_bullets(block: Block, dialect: Dialect) -> None:
     """Put a pause before each of Marp's bullets, except above a question, which may refer to them."""
     if not dialect.pausing_bullet:
         return
-    asked_at = _find_question(block)
+    asked_at = block.asked_at
     for index, line in enumerate(block.screen):
         if line.number > asked_at and not line.is_code and dialect.pausing_bullet.match(line.text):
             block.screen[index] = line.with_pause()
-
-
-def mark_details(block: Block) -> None:
-    """Open each <details> below a question, and put a pause before it, so that nobody can read it during the vote."""
-    if not (asked_at := _find_question(block)):
-        return
-    for index, line in enumerate(block.screen):
-        if line.number > asked_at and not line.is_code and "<details>" in line.text:
-            starts = [match.start() for match in DETAILS.finditer(line.text) if match["tag"]]
-            text = DETAILS.sub(lambda match: f"<details{OPEN}>" if match["tag"] else match[0], line.text)
-            places = (
-                line.pauses if block.directive.url else sorted({*line.pauses, *starts})
-            )  # A run's text waits anyway.
-            pauses = tuple(place + len(OPEN) * bisect_left(starts, place) for place in places)
-            block.screen[index] = line._replace(text=text, pauses=pauses)
-
-
-def _find_question(block: Block) -> int:
-    """Return the number of the line that asks a block's question, or 0."""
-    if block.questions:
-        return block.questions[-1].line_number
-    return block.directive_line_number if block.directive.question else 0
 
 
 def check(block: Block, is_opening: bool) -> list[Omission]:

@@ -86,9 +86,9 @@ def divide_at_heading(cursor: Cursor, line: Line) -> None:
     if cursor.notes and (cursor.dialect.is_deck or level > 2):
         return
     hides = HIDDEN_HEADING.search(without_code(line.text))
-    if cursor.dialect.is_deck and cursor.is_in_colons and not hides:  # It names a callout or a tab.
-        cursor.is_pausing |= divides and block.has_question  # That may hold the answer.
-    elif level <= cursor.hidden_level and heading.re is HEADING:
+    if cursor.dialect.is_deck and cursor.is_in_colons and not hides:
+        return  # It names a callout or a tab.
+    if level <= cursor.hidden_level and heading.re is HEADING:
         cursor.hidden_level = 0
         cursor.start_block(line.number, is_hidden=False)
         cursor.last_separated = len(cursor.blocks) - 1

@@ -178,6 +178,9 @@ def test_an_address_in_code_or_in_a_sentence_or_of_another_page_stays_as_it_is(a
         ("# T\n## One\n```\nA¦\n\nB\n```\nC\n\nD", "C"),
         ("# T\n## One\n|A|B|\n|-|-|\n|1|2|¦\n|3|4|\n", "|3|4|"),
         ("# T\n## One\nA\n\n? Why\n- B¦\n- [x] C\n", "A"),
+        ("# T\n## One\nA\n\n? Why\n- B\n- [x] C\n¦", "A"),
+        ("# T\n## One\n? Why\n- B\n- [x] C\n\nD\n\nNote: E¦\n", "## One"),
+        ("# T\n## One\n? Why\n- B\n- [x] C\n\n--\nD¦\n", "D"),
         (f"{DECK}layout: center¦\n---\n# One\n", "# One"),
         ("¦# T\n## One\n", "# T"),
         (f"{DECK}# One\n\n---\nhide: true\n---\nPRIVATE¦\n\n---\n# Two", "PRIVATE"),
@@ -191,6 +194,16 @@ def test_an_image_goes_in_the_notes_when_asked(author):
     text = take_offer(author, "# 🎉\n## One\nA\n\nNote: B¦\nC\n", add="image", name="fig.png", path="images/new.png")
 
     assert text == f"# 🎉\n## One\nA\n\nNote: B\n\n{IMAGE}\n\nC\n"
+
+
+def test_an_image_goes_below_a_question_only_when_asked(author):
+    start, image = (
+        "# T\n## One\n? Why\n- B\n- [x] C\n\nD",
+        {"add": "image", "name": "fig.png", "path": "images/new.png"},
+    )
+
+    assert f"{IMAGE}\n\n? Why" in edit(author, f"{start}¦\n", **image)
+    assert take_offer(author, f"{start}¦\n", **image) == f"{start}\n\n{IMAGE}\n"
 
 
 def test_a_file_fills_in_for_one_missing_path_and_asks_which(author):

@@ -1,0 +1,62 @@
+"""Everything below a question waits until after its results.
+
+This applies to a finished slide, once `page_ranges` has given the text below a PDF's page a slide of its own.
+"""
+
+from dataclasses import replace
+from itertools import takewhile
+
+from webapp.classroom.slides.plan_blocks import Block
+from webapp.classroom.slides.plan_lines import Line, Omission, without_code
+from webapp.classroom.slides.plan_syntax import DEFINITION
+
+WAITS = "has a listing or a picture below a question, so it waits until after the results. If the vote needs it, {}"
+MOVE_ABOVE = WAITS.format("move it above the question")
+MOVE_EARLIER = WAITS.format("show it on the slide before")  # A directive's question is at the top of its slide.
+IN_NOTES = (
+    'is below a question at an address with neither a run nor "work", so it and the text below it are notes. '
+    "To show them after the results, give them a slide of their own"
+)
+
+
+def hold_back(block: Block) -> tuple[Block, list[Omission]]:
+    """Return a slide with a pause below its question, and the line of anything there that the vote may need."""
+    above, below = _split(block)
+    if not below:
+        return block, []
+    # What follows the author's own pause is meant to wait.
+    unpaused = takewhile(lambda line: not line.pauses, below)
+    numbers = [line.number for line in unpaused if _has_listing_or_picture(line)]
+    omissions = [Omission(number, MOVE_ABOVE if block.questions else MOVE_EARLIER) for number in numbers[:1]]
+    first, *rest = below
+    return replace(block, screen=[*above, Line(first.number, ""), first.with_pause(), *rest]), omissions
+
+
+def move_to_notes(block: Block) -> tuple[Block, list[Omission]]:
+    """Return an item whose text below its question is in its notes, and the line at which that text starts."""
+    above, below = _split(block)
+    links = [line for line in below if _defines_link(line)]  # These show nothing, and the text above may use them.
+    texts = [line for line in below if line.text.strip() and not _defines_link(line)]
+    if not texts:
+        return block, []
+    screen = [*above, Line(below[0].number, ""), *links]
+    return replace(block, screen=screen, notes=[*below, *block.notes]), [Omission(texts[0].number, IN_NOTES)]
+
+
+def _split(block: Block) -> tuple[list[Line], list[Line]]:
+    """Return the lines of the screen up to its first text below the question, and the rest."""
+    if asked_at := block.asked_at:
+        for index, line in enumerate(block.screen):
+            if line.number > asked_at and line.text.strip():
+                return block.screen[:index], block.screen[index:]
+    return block.screen, []
+
+
+def _has_listing_or_picture(line: Line) -> bool:
+    is_preformatted = "\n~~~" in line.text  # `plan_markup` has made a fenced block of a <pre>.
+    return line.is_code or is_preformatted or any(start in without_code(line.text) for start in ("![", "<img "))
+
+
+def _defines_link(line: Line) -> bool:
+    definition = None if line.is_code else DEFINITION.match(line.text)
+    return bool(definition and not definition[1].startswith("[^"))
