@@ -7,7 +7,7 @@ from itertools import takewhile
 
 from webapp.classroom.library.editing import page_edits
 from webapp.classroom.library.editing.slide_edits import Change, Draft, Edit, EditError
-from webapp.classroom.library.editing.undoable_edits import UNSAFE, require_slides, rewrite
+from webapp.classroom.library.editing.undoable_edits import UNSAFE, rewrite
 from webapp.classroom.slides.dialects import DECK_MARKER, PLAN_MARKER
 from webapp.classroom.slides.page_ranges import PageBlock
 from webapp.classroom.slides.plan_blocks import Block
@@ -39,14 +39,14 @@ def delete(draft: Draft, index: int) -> Edit:
 def _choose(draft: Draft, index: int, changes: list[Change], expected: list[Block], message: str) -> Edit:
     """Return the edit for the first change that leaves the expected slides. It also joins a split range."""
     for change in draft.keeping_headings(changes):
-        changed = draft.after(change)
         try:
-            require_slides(changed, expected)
+            edit = rewrite(draft, change.apply(draft.text), expected, message)
         except EditError:
             continue
-        with suppress(EditError):
-            return rewrite(draft, page_edits.join_ranges(changed, index - 1), expected, message)
-        return rewrite(draft, changed.text, expected, message)
+        if draft.pdfs:
+            with suppress(EditError):  # The ranges can also stay apart.
+                return rewrite(draft, page_edits.join_ranges(draft.after(change), index - 1), expected, message)
+        return edit
     raise EditError(UNSAFE)
 
 
