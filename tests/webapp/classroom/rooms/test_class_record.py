@@ -185,6 +185,19 @@ def test_a_removed_slide_stays_out_until_it_is_put_back_even_if_it_is_shown_agai
     assert list_titles(classroom) == ["Welcome", "The rerun", "The rerun"]
 
 
+def test_a_slide_that_an_update_restores_is_kept_once_it_is_shown_and_needs_a_new_remove(app):
+    classroom = EditedClass(app, WELCOME, RUN)
+    classroom.advance_to("wrap_up")
+    press_in_handout(classroom, "The rerun", "Remove")
+
+    classroom.update(WELCOME)
+    classroom.update(WELCOME, RUN)
+    assert list_titles(classroom) == ["Welcome"]
+    jump(classroom, 1)
+
+    assert list_titles(classroom) == ["Welcome", "The rerun"]
+
+
 def test_a_removed_question_stays_out_when_its_vote_starts_again(app):
     classroom = start_with_a_vote(app, WELCOME, QUESTION)
     press_in_handout(classroom, "A question", "Remove")
