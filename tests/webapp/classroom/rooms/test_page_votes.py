@@ -1,0 +1,38 @@
+"""A vote about a page of a PDF, in a running class."""
+
+import pytest
+
+from tests.pdfs import make_pdf
+from tests.webapp.classroom.conftest import JSON
+from tests.webapp.classroom.library.images.test_pdfs import read, sign_in, start_class, upload
+from tests.webapp.classroom.rooms.test_class_updates import list_choices, read_form
+
+pytestmark = pytest.mark.integration
+
+
+def upload_with_question(teacher, words):
+    url = upload(teacher, make_pdf(words)).json["location"]
+    text = "# lecture\n\n---\n![](lecture.pdf#page=1)\n\n? Why?\n- A\n- [x] B\n"
+    assert teacher.post(url, data={"plan": text, "version": 1}, headers=JSON).status_code == 200
+    return url
+
+
+def test_students_see_the_page_that_they_vote_on_and_a_changed_page_gets_a_new_vote(app):
+    teacher = sign_in(app)
+    classroom = start_class(app, teacher, upload_with_question(teacher, "Acks").rpartition("/")[2])
+    student = classroom.join()
+    classroom.advance_to("voting")
+    classroom.vote(student, "A")
+    picture = read(student, classroom.url).select_one(".poll-question .pdf-page img")
+    assert (picture["alt"], student.get(picture["src"]).status_code) == ("Acks", 200)
+    old_key = classroom.room.item_key
+
+    update = f"{upload_with_question(teacher, 'Nacks')}/update/{classroom.id}"
+    asked = teacher.post(update, data={"version": 2}, headers=JSON)
+
+    assert "restart-1" in list_choices(asked)
+    form = {"version": 2, "choice": "restart-1", "form": read_form(asked).select_one("[name=form]")["value"]}
+    assert teacher.post(update, data=form, headers=JSON).status_code == 200
+    assert classroom.room.item_key != old_key
+    assert "0 voted" in classroom.page("speaker")
+    assert read(student, classroom.url).select_one(".poll-question .pdf-page img")["alt"] == "Nacks"
