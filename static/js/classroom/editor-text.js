@@ -54,6 +54,12 @@ export function select(start, end) {
 
 /** @type {(start: number, end: number, replacement: string) => void} */
 export function replace(start, end, replacement) {
+  // In Chromium, Redo loses the first line of an edit that replaced the text's last line break, so leave that alone.
+  if (replacement && start < end && end === text.value.length && text.value.endsWith("\n")) {
+    replace(start, end - 1, replacement.replace(/\n$/, ""));
+    const { length } = text.value;
+    return replacement.endsWith("\n") ? select(length, length) : replace(length - 1, length, "");
+  }
   select(start, end);
   // execCommand is deprecated, but unlike setRangeText, it makes an edit that the user can undo.
   if (document.execCommand("insertText", false, replacement)) return;
