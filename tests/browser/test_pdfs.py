@@ -36,31 +36,44 @@ def test_pdf_gets_a_question_and_notes_between_its_pages_and_is_replaced(open_pa
     expect(titles).to_have_text(first_titles)
     expect(page.locator("h1")).to_have_text("Q&A 3")
 
-    def replace_pdf():
+    dialog = page.get_by_role("dialog", name="Replace the PDF")
+    text = page.locator("#plan")
+    first_text = text.input_value()
+
+    def choose_pdf():
         with page.expect_file_chooser() as chooser:
             page.get_by_role("button", name="Replace the PDF").click()
         chooser.value.set_files(as_file("Hi", "Queues", "Nacks", "Retries"))
+        expect(dialog).to_contain_text("1 page needs an answer", timeout=30_000)
+
+    def confirm():
+        dialog.get_by_role("group", name="Page 2 has").get_by_label("It's now page").check()
+        dialog.get_by_role("button", name="Confirm").click()
         pages = ["Page 1 · Hi", "Page 2 · Queues", "Page 3 · Nacks", "A question", "Page 4 · Retries"]
         expect(titles).to_have_text(["Q&A 3", *pages])
 
-    replace_pdf()
+    choose_pdf()
     assert violations(page) == []
+    dialog.get_by_role("button", name="Confirm").click()
+    expect(dialog.get_by_label("It's gone").first).to_be_focused()
+    dialog.get_by_role("button", name="Cancel").click()
+    expect(text).to_have_value(first_text)
+    choose_pdf()
+    confirm()
+    new_text = text.input_value()
+    page.keyboard.press("Control+z")
+    expect(text).to_have_value(first_text)
+    page.keyboard.press("Control+Shift+z")
+    expect(text).to_have_value(new_text)
     page.get_by_role("button", name="Restore the earlier text").click()
     expect(titles).to_have_text(first_titles)
-    replace_pdf()
-    flag = page.locator(".check-page")
-    flag.get_by_role("button", name="Leave out").click()
+    choose_pdf()
+    confirm()
+    cards.filter(has_text="Nacks").get_by_role("button", name="Leave out").click()
     expect(titles).to_have_count(5)
     page.keyboard.press("Control+z")
     expect(cards.filter(has_text="Nacks")).to_be_focused()
-    assert page.locator("#plan").evaluate("text => text.selectionStart === text.selectionEnd")
-    flag.get_by_role("button", name="Yes").click()
-    expect(flag).to_have_count(0)
-    page.get_by_role("button", name="Undo").click()
-    expect(cards.filter(has=flag)).to_be_focused()
-    flag.get_by_role("button", name="Yes").click()
-    expect(flag).to_have_count(0)
-    expect(page.get_by_role("link", name="to check")).to_be_hidden()
+    assert text.evaluate("text => text.selectionStart === text.selectionEnd")
 
     cards.filter(has_text="Retries").get_by_role("button", name="Leave out").press("Enter")
     expect(cards.last).to_contain_text("A question")
@@ -81,3 +94,29 @@ def test_pdf_gets_a_question_and_notes_between_its_pages_and_is_replaced(open_pa
     expect(picture).not_to_have_js_property("naturalWidth", 0)
     assert picture.bounding_box() == page.locator("main").bounding_box()
     assert violations(page) == []
+
+
+def test_left_out_page_returns_only_with_an_answer(open_page):
+    page = open_page("/teach")
+    page.request.post("/teach/sign-in", form={"key": INSTRUCTOR_KEY})
+    page.reload()
+    page.get_by_label("Plan file").set_input_files(as_file("Exercise", "Solution", "Summary"))
+    page.get_by_role("button", name="Upload").click()
+    page.locator("li[data-page='2']").get_by_role("button", name="Leave out").click()
+    expect(page.get_by_role("button", name="Put back")).to_be_visible()
+    with page.expect_file_chooser() as chooser:
+        page.get_by_role("button", name="Replace the PDF").click()
+    chooser.value.set_files(as_file("Exercise", "Hint", "Answer", "Summary", "Homework"))
+    dialog = page.get_by_role("dialog", name="Replace the PDF")
+    expect(dialog).to_contain_text("5 pages need an answer", timeout=30_000)
+
+    dialog.get_by_label("New number of page 2").fill("3")
+    expect(dialog.get_by_role("group", name="Page 2 is left out").get_by_alt_text("Answer")).to_be_visible()
+    expect(dialog.get_by_role("group", name="New page").locator("legend")).to_have_text(
+        [f"New page {number}" for number in (1, 2, 4, 5)]
+    )
+    dialog.get_by_role("group", name="New page 5").get_by_label("Leave out").check()
+    dialog.get_by_role("button", name="Show the rest").click()
+    dialog.get_by_role("button", name="Confirm").click()
+
+    expect(page.locator("li[data-page] h2")).to_have_text(["Page 1 · Exercise", "Page 2 · Hint", "Page 4 · Summary"])

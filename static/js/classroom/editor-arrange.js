@@ -55,12 +55,9 @@ export async function arrange(button) {
   }
   const listPutBack = () => /** @type {HTMLElement[]} */ ([...document.querySelectorAll("#unused-pages button")]);
   const position = listPutBack().indexOf(button);
-  const isFlag = button.closest(".check-page");
-  const findFlag = () =>
-    find(`.preview-items > :nth-child(n + ${Number(after) + 1}) .check-page`) ?? find(".check-page");
   const findNext = page
     ? () => listPutBack()[position] ?? listPutBack().at(-1) ?? findPage(page)
-    : () => (isFlag && findFlag()) ?? listCards()[Number(after)] ?? listCards().at(-1);
+    : () => listCards()[Number(after)] ?? listCards().at(-1);
   await request({ arrange, after, page }, findNext).catch(({ message }) => showStatus(message));
 }
 
@@ -70,13 +67,8 @@ function findPage(number, pdf) {
   return cards.find((card) => card.dataset.pdf === pdf) ?? cards[0];
 }
 
-/** Bring the rest of the page in line with a new preview. */
+/** Move the focus to the result of an edit, once a new preview shows it. */
 export function followPreview() {
-  const count = document.querySelectorAll(".check-page").length;
-  for (const link of /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll(".flag-count"))) {
-    link.textContent = `${count} to check`;
-    link.hidden = !count;
-  }
   const result = findResult?.();
   findResult = null;
   result?.focus({ preventScroll: true });

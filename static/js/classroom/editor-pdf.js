@@ -1,16 +1,22 @@
 // @ts-check
 // "Replace the PDF" in the plan editor. It's an edit of the text, so nothing changes until the plan is saved.
 
+import { UNREACHABLE } from "../lib/status.js";
+import { ask, readAnswers, showRefusal } from "./editor-pdf-answers.js";
 import { replace, select } from "./editor-text.js";
-import { postFile, toMultipart } from "./requests.js";
+import { post, postFile, toMultipart } from "./requests.js";
 
+const CONFIRM_OPTIONS = { timeoutMs: 60_000, multipart: true };
+const TEXT_CHANGED = "The PDF wasn't replaced, because the text changed meanwhile. Choose the PDF again.";
 const find = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
 const text = /** @type {HTMLTextAreaElement} */ (find("#plan"));
 const picker = /** @type {HTMLInputElement} */ (find("#pdf-file"));
 const progress = find("#pdf-progress");
 const problem = find("#pdf-problem");
 const notice = find("#pdf-replaced");
+const dialog = /** @type {HTMLDialogElement} */ (find("#pdf-questions"));
 let target = { url: "", pdf: "" };
+let comparedText = "";
 let earlierText = "";
 let newText = "";
 
@@ -22,31 +28,50 @@ function setText(value) {
 }
 
 /**
- * Resolves to why the PDF wasn't replaced, or to "".
+ * Upload the new PDF, and ask about its pages. Resolves to why that failed, or to "".
  * @param {File} file
  */
-async function replacePdf(file) {
+async function compare(file) {
   const { maxBytes, maxSize } = picker.dataset;
   if (file.size > Number(maxBytes)) return `The PDF wasn't replaced. The file must be at most ${maxSize}`;
-  const plan = text.value;
+  comparedText = text.value;
   text.readOnly = true;
-  const data = await postFile(target.url, toMultipart({ file, plan, pdf: target.pdf }));
+  const data = await postFile(target.url, toMultipart({ file, plan: comparedText, pdf: target.pdf }));
   text.readOnly = false;
-  if (!data.plan) return data.message;
-  if (text.value !== plan) return "The PDF wasn't replaced, because the text changed meanwhile. Try again";
-  earlierText = plan;
-  newText = data.plan;
-  setText(newText);
-  notice.hidden = false;
+  if (!data.questions) return data.message;
+  if (text.value !== comparedText) return TEXT_CHANGED;
+  ask(data.questions);
   return "";
 }
+
+/** @param {HTMLFormElement} form */
+async function confirmAnswers(form) {
+  const answers = readAnswers();
+  const fields = { plan: comparedText, pdf: target.pdf, ...answers };
+  const response = await post(form.action, fields, CONFIRM_OPTIONS).catch(/** @returns {null} */ () => null);
+  // The instructor may have canceled meanwhile, or changed an answer.
+  if (!dialog.open || JSON.stringify(readAnswers()) !== JSON.stringify(answers) || !form.isConnected) return;
+  if (!response?.ok) return showRefusal(response?.data.message ?? UNREACHABLE);
+  if (text.value !== comparedText) return showRefusal(TEXT_CHANGED);
+  dialog.close();
+  earlierText = comparedText;
+  newText = response.data.plan;
+  setText(newText);
+  notice.hidden = false;
+}
+
+dialog.addEventListener("submit", (event) => {
+  const form = /** @type {HTMLFormElement} */ (event.target);
+  if (form.method === "dialog") return;
+  event.preventDefault();
+  confirmAnswers(form);
+});
 
 document.addEventListener("click", (event) => {
   const button = /** @type {Element} */ (event.target).closest("button[name=pdf]");
   if (!(button instanceof HTMLButtonElement)) return;
-  event.preventDefault();
   if (!progress.hidden) return;
-  target = { url: button.formAction, pdf: button.value };
+  target = { url: button.dataset.url ?? "", pdf: button.value };
   picker.click();
 });
 
@@ -55,7 +80,7 @@ picker.addEventListener("change", async () => {
   if (!file) return;
   problem.hidden = true;
   progress.hidden = false;
-  const message = await replacePdf(file);
+  const message = await compare(file);
   picker.value = "";
   progress.hidden = true;
   problem.hidden = !message;
@@ -63,7 +88,6 @@ picker.addEventListener("change", async () => {
 });
 
 notice.addEventListener("submit", (event) => {
-  if (!earlierText) return; // The server made this notice, and put the text in its form.
   event.preventDefault();
   if (text.value !== newText && !confirm("This also undoes your edits since you replaced the PDF. Restore it?")) return;
   setText(earlierText);

@@ -50,7 +50,6 @@ class PlanSummary:
     title: str
     html: str
     minutes: int
-    flag_count: int
 
 
 @dataclass
@@ -95,8 +94,7 @@ def summarize(text: str) -> PlanSummary:
 def _read_summary(text: str) -> PlanSummary:
     opening, blocks = split_blocks(text[:MAX_CHARACTERS], root())
     html = "" if page_ranges.list_ranges([opening]) else opening.html
-    flag_count = sum(pages.needs_check for pages in page_ranges.list_ranges((opening, *blocks)))
-    return PlanSummary(opening.title, html, sum(map(page_ranges.estimate_minutes, blocks)), flag_count)
+    return PlanSummary(opening.title, html, sum(map(page_ranges.estimate_minutes, blocks)))
 
 
 def parse(text: str, pdfs: page_ranges.Pdfs | None = None) -> Plan:

@@ -1,7 +1,7 @@
 """A line such as `![](lecture.pdf#page=1-12)` is a *range*, which gives a slide for each of those pages of a PDF.
 
 Text above or below a range is a slide of its own. The notes and the question below a range belong to its last page.
-Without `#page=`, it has every page. `&check` at its end asks the instructor to check where that last page is.
+Without `#page=`, it has every page. A stored range may end with `&check`: its last page may once have been left out.
 """
 
 import re
@@ -32,13 +32,14 @@ _LINK = Markup('<li><a href="{0}" target="_blank" rel="noreferrer">{0}</a></li>'
 
 @dataclass(frozen=True)
 class Page:
-    """A page of a PDF: the path of its picture among the plan's images, and the fields of its `Label`."""
+    """A page of a PDF: its picture's path among the plan's images, the fields of its `Label`, and its picture's ID."""
 
     path: str
     text: str
     has_comments: bool = False
     title: str = ""
     links: tuple[str, ...] = ()
+    image_id: str = ""
 
 
 Pdfs = Mapping[str, Sequence[Page]]
@@ -78,11 +79,6 @@ class PageBlock(Block):
     @property
     def is_last(self) -> bool:
         return self.number == self.last_number
-
-    @property
-    def checked_line(self) -> str:
-        """The range without its `&check`, if this is the page to check. Otherwise, an empty string."""
-        return str(replace(self.pages, needs_check=False)) if self.pages.needs_check and self.is_last else ""
 
     def split_range(self) -> tuple[str, str]:
         """Return the text of the range up to this page, which isn't its last, and of a slide with the other pages."""
@@ -129,11 +125,6 @@ def list_ranges(blocks: Iterable[Block]) -> list[PageRange]:
     return [pages for block in blocks for line in block.screen if (pages := read_range(line))]
 
 
-def list_flagged(blocks: Iterable[Block]) -> list[PageBlock]:
-    """Return the pages that the instructor is asked to check."""
-    return [block for block in blocks if isinstance(block, PageBlock) and block.checked_line]
-
-
 def estimate_minutes(block: Block) -> int:
     """Return the length of the slides in a block, without looking at the PDFs that its ranges name."""
     page_count = sum((pages.last or pages.first) - pages.first + 1 for pages in list_ranges([block]))
@@ -150,9 +141,6 @@ def expand(outline: Outline, pdfs: Pdfs) -> Outline:
             blocks += _split(block, pdfs)
     ranges = list_ranges((outline.opening, *outline.blocks))[:MAX_SLIDES]
     left_out = [*outline.left_out, *_list_omissions(ranges, pdfs)]
-    for page in list_flagged(blocks):
-        message = f"has page {page.number}, which Replace the PDF wasn't certain of. Check it and what follows it"
-        left_out.append(Omission(page.pages.line_number, message, "page"))
     return replace(outline, opening=blocks[0], blocks=blocks[1:], left_out=left_out)
 
 
@@ -231,6 +219,11 @@ def _list_omissions(ranges: list[PageRange], pdfs: Pdfs) -> Iterator[Omission]:
         if commented := {number for number in used if pdf[number - 1].has_comments}:
             yield Omission(own[0].line_number, f"shows {name} without the comments or ink on {_name_pages(commented)}")
         for pages in own:
+            if pages.needs_check:
+                message = (
+                    f'shows page {pages.last}, which you may have left out before. Leave it out, or delete "&check"'
+                )
+                yield Omission(pages.line_number, message)
             if (pages.last or 0) > len(pdf):
                 message = f"goes past the end of {name}, whose last page is {len(pdf)}"
                 yield Omission(pages.line_number, message, "past the end")

@@ -2,12 +2,13 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from itertools import pairwise
+from itertools import pairwise, takewhile
 from textwrap import dedent
 
 from webapp.classroom.slides.page_ranges import RANGE, PageRange, list_ranges, share_directive, starts_with_range
 from webapp.classroom.slides.plan_blocks import Block
 from webapp.classroom.slides.plan_directives import Directive
+from webapp.classroom.slides.plan_lines import OPTION, Line, read_lines
 from webapp.classroom.slides.plan_syntax import HEADINGS_FORMAT, find_place_for_format, read_outline
 
 
@@ -19,7 +20,8 @@ class RangeError(ValueError):
 class Stop:
     """A page where the plan shows it, with its own lines above and below it, and those of the slides that come next.
 
-    If its range has a directive, `directive` is what that means for this page.
+    If its range has a directive, `directive` is what that means for this page. `question` and `notes` are the two
+    parts of `below`.
     """
 
     number: int
@@ -27,12 +29,18 @@ class Stop:
     above: list[str] = field(default_factory=list)
     below: list[str] = field(default_factory=list)
     after: list[str] = field(default_factory=list)
+    question: list[str] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)
     needs_check: bool = False
 
     @property
     def shared(self) -> Directive | None:
         """The directive of the later pages in its range."""
         return share_directive(self.directive) if self.directive else None
+
+    @property
+    def has_question(self) -> bool:
+        return bool(self.question or (self.directive and self.directive.question))
 
     @property
     def has_additions(self) -> bool:
@@ -42,6 +50,7 @@ class Stop:
 def read(text: str, ranges: Sequence[PageRange], page_count: int) -> tuple[list[str], list[Stop], list[str]]:
     """Return the lines before the ranges, their pages, and the lines from the next PDF on. Raises RangeError."""
     lines = dedent(text).split("\n")
+    parsed_lines = read_lines(text)
     outline = read_outline(text)
     blocks = [outline.opening, *outline.blocks]
     block_starts = sorted(block.line_number - 1 for block in blocks + outline.hidden)
@@ -68,6 +77,10 @@ def read(text: str, ranges: Sequence[PageRange], page_count: int) -> tuple[list[
         separator = ["---", str(shared or "")] if split < block_end else []
         comment = RANGE.sub("", lines[pages.line_number - 1], count=1)
         own[-1].below = join([comment, *lines[pages.line_number : split]])
+        question = find_question(block, parsed_lines, pages.line_number + 1, split + 1)
+        first, stop = (question.start - 1, question.stop - 1) if question else (split, split)
+        own[-1].question = join(lines[first:stop])
+        own[-1].notes = join([comment, *lines[pages.line_number : first]], lines[stop:split])
         own[-1].after = join([*separator, *lines[split:end]])
         own[-1].needs_check = pages.needs_check
         stops += own
@@ -101,6 +114,17 @@ def insert(stops: list[Stop], number: int) -> Stop:
     # In the middle of a range, it's like the others.
     stops.insert(position, Stop(number, following.shared if following.directive == following.shared else None))
     return stops[position]
+
+
+def find_question(block: Block, lines: list[Line], start: int, end: int) -> range:
+    """Return the line numbers of a block's last question that starts on or below `start`, and above `end`, if any."""
+    first = max((each.line_number for each in block.questions if start <= each.line_number < end), default=0)
+    if not first:
+        return range(0)
+    end = min([end, *(note.number for note in block.notes if note.number > first)])
+    below = (line for line in lines[first:] if first < line.number < end)
+    options = takewhile(lambda line: OPTION.fullmatch(line.text) or not line.text[:1].strip(), below)
+    return range(first, max((line.number for line in options), default=first) + 1)
 
 
 def join(*paragraphs: list[str]) -> list[str]:

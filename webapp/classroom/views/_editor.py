@@ -44,7 +44,7 @@ def build_context(plan: SavedPlan) -> dict[str, Any]:
     }
     if auth.may_teach():
         summary = lesson_plans.summarize(plan.text)
-        context |= {"plan_title": summary.title, "flag_count": summary.flag_count}
+        context["plan_title"] = summary.title
         with suppress(DatabaseUnavailable):
             context["belongs_to_another"] = plan_owners.belongs_to_another(plan.id)
             context["classes"] = class_updates.list_classes(plan.id, summary.title)

@@ -20,7 +20,7 @@ bp.before_request(plan_library.require_instructor)
 bp.after_request(identity.private)
 
 ADDITIONS = (*slide_edits.TEMPLATES, "page-question", "note", "run", "address", "image", "screenshot")
-ARRANGEMENTS = ("delete", "leave-out", "put-back", "move", "confirm")
+ARRANGEMENTS = ("delete", "leave-out", "put-back", "move")
 
 
 @bp.get("/runs")
@@ -53,8 +53,6 @@ def _find_arrangement(draft: Draft) -> Edit:
         return deletions.delete(draft, index)
     if arrangement == "leave-out":
         return page_edits.leave_out(draft, index)
-    if arrangement == "confirm":
-        return page_edits.confirm(draft, index)
     arrange = page_edits.move if arrangement == "move" else page_edits.put_back
     return arrange(draft, index, read_integer("page", 1, MAX_SLIDES))
 

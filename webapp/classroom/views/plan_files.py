@@ -2,9 +2,9 @@
 
 import errno
 import io
+import re
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from dataclasses import replace
 from functools import partial
 from pathlib import PurePosixPath
 from typing import IO, NoReturn
@@ -19,14 +19,14 @@ from webapp.classroom.library import deck_files, disk_space, new_files, pdf_file
 from webapp.classroom.library.deck_files import DeckFileError, ZipDeck
 from webapp.classroom.library.disk_space import DiskFullError
 from webapp.classroom.library.images import image_lookup, image_store, pdf_lookup
-from webapp.classroom.library.repository.saved_plans import SavedPlan
 from webapp.classroom.limits import MAX_DECK_BYTES, MAX_IMAGE_BYTES, MAX_TEXT_BYTES
 from webapp.classroom.pictures.models import FORMAT_NAMES, ConversionError, NotAnImageError
 from webapp.classroom.plans import lesson_plans
 from webapp.classroom.slides.dialects import indent_marker
+from webapp.classroom.slides.pdf_replacement import AnswerError, Answers, Replacement
 from webapp.classroom.slides.pdf_stops import RangeError
 from webapp.classroom.views import _editor
-from webapp.classroom.views._forms import allow_plan_text, read_choice, read_integer, refuse_abandoned_write, respond
+from webapp.classroom.views._forms import allow_plan_text, read_choice, refuse_abandoned_write, respond
 from webapp.http.downloads import attach, make_file_stem
 from webapp.http.errors import error_response
 from webapp.http.exceptions import BadRequestError
@@ -98,29 +98,44 @@ def upload_image() -> Response:
 
 
 @bp.post("/upload/pdf")
-def replace_pdf() -> Response | str:
-    """Return the text in `plan` with the PDF in `file` in place of the one that `pdf` names. This saves no plan.
+def compare_pdf() -> Response:
+    """Store the PDF in `file`, and return the `questions` to ask before it replaces the one that `pdf` names in `plan`.
 
-    The query names the plan, as it does for the preview. A browser without JavaScript gets the editor with that text.
+    The query names the plan, as it does for the preview.
     """
-    file = _receive_file(MAX_DECK_BYTES, "plan", "pdf", "version", "page_secret", "digest")
-    plan = SavedPlan(request.args.get("id", ""), _editor.read_text(), read_integer("version", default="0"))
-    if not (plan_library.is_saved_id(plan.id) and plan.id.isalnum()):
-        raise BadRequestError([params.invalid_value("id", plan.id, "the ID of a plan")])
-    source = read_choice("pdf", tuple(image_lookup.list_pdf_sources(plan.text)))
+    file = _receive_file(MAX_DECK_BYTES, "plan", "pdf")
+    plan_id = request.args.get("id", "")
+    if not (plan_library.is_saved_id(plan_id) and plan_id.isalnum()):
+        raise BadRequestError([params.invalid_value("id", plan_id, "the ID of a plan")])
+    source = _read_pdf_source()
     try:
         with image_store.all_or_nothing():
-            path = _store_draft_pdf(file, _read_file_name(), plan.id)
-            text = pdf_lookup.replace_pdf(plan.text, source, path, *_editor.list_image_sources(plan.id))
-    except RangeError as error:
-        return _explain_in_editor(plan, f"The PDF wasn't replaced. {error}", 400)
+            path = _store_draft_pdf(file, _read_file_name(), plan_id)
+            replacement = _compare(source, path)
     except (DeckFileError, ConversionError) as error:
-        return _explain_in_editor(plan, f"The PDF wasn't replaced. The file {error}", 400)
-    except DiskFullError as error:
-        return _explain_in_editor(plan, error.description.removesuffix("."), error.code)
-    if request.accept_mimetypes.best == "application/json":
-        return jsonify(plan=text)
-    return render_template(_editor.TEMPLATE, **_editor.build_context(replace(plan, text=text)), earlier_text=plan.text)
+        _refuse("file", f"The PDF wasn't replaced. The file {error}", "a PDF within the limits")
+    confirm_url = url_for("plan_files.replace_pdf", id=plan_id, copy=request.args.get("copy"))
+    context = {"replacement": replacement, "path": path, "confirm_url": confirm_url}
+    return jsonify(questions=render_template("classroom/_pdf_questions.html", **context))
+
+
+@bp.post("/replace-pdf")
+def replace_pdf() -> Response:
+    """Return the text in `plan` with `new_pdf`, which `compare_pdf` stored, in place of `pdf`. This saves no plan.
+
+    The `Answers` are in `places`, as in "4:5 6:0", and in `show` and `leave_out`, as in "2 7".
+    """
+    plan_library.require_instructor()
+    allow_plan_text()
+    validate_form("plan", "pdf", "new_pdf", "places", "show", "leave_out")
+    path = request.form.get("new_pdf", "")
+    if not (image_lookup.DRAFT_PDF_PATH.fullmatch(path) and deck_files.normalize_path(path) == path):
+        raise BadRequestError([params.invalid_value("new_pdf", path, "the path of an uploaded PDF")])
+    answers = _read_answers()
+    try:
+        return jsonify(plan=_compare(_read_pdf_source(), path).write(path, answers))
+    except AnswerError as error:
+        _refuse(error.field, f"{error}.", "an answer for each page in doubt")
 
 
 @bp.get("/<name>/plan.md")
@@ -152,7 +167,7 @@ def _receive_file(max_bytes: int, *fields: str) -> IO[bytes]:
             "file", "Only instructors can upload. Sign in on the Teach page first", "a file from an instructor", 403
         )
     allow_large_body(max_bytes + SPARE_BYTES, max_field_bytes=MAX_TEXT_BYTES)
-    # The body waits in a temporary file. A form with a plan's text is read anyway, so that the text isn't lost.
+    # The body waits in a temporary file. Replace the PDF's is read anyway, or its script wouldn't get the refusal.
     if "plan" not in fields and (request.content_length or 0) <= max_bytes + SPARE_BYTES:
         disk_space.require_room(request.content_length or 0)
     try:
@@ -194,12 +209,29 @@ def _store_draft_pdf(file: IO[bytes], name: str, plan_id: str) -> str:
     return image_store.store_draft_pdf(deck_files.read_in_chunks(file), name, plan_id)
 
 
-def _explain_in_editor(plan: SavedPlan, message: str, status: int) -> Response:
-    """Return an error whose page is the editor, so that the plan's text isn't lost."""
-    problem = params.FieldError("file", "", message, "a PDF within the limits")
-    page = {} if request.accept_mimetypes.best == "application/json" else _editor.build_context(plan)
-    details = {"problems": [problem.to_dict()]}
-    return error_response(status, "Not replaced", message, details, _editor.TEMPLATE, page | {"save_problem": problem})
+def _read_pdf_source() -> str:
+    return read_choice("pdf", tuple(image_lookup.list_pdf_sources(_editor.read_text())))
+
+
+def _compare(source: str, new_path: str) -> Replacement:
+    plan_names = _editor.list_image_sources(request.args.get("id", ""))
+    try:
+        return pdf_lookup.compare(_editor.read_text(), source, new_path, *plan_names)
+    except RangeError as error:
+        _refuse("plan", f"The PDF wasn't replaced. {error}.", "a plan whose ranges fit its PDF")
+
+
+def _read_answers() -> Answers:
+    pairs = (word.split(":") for word in _read_words("places", "[0-9]{1,3}:[0-9]{1,3}", 'pairs such as "4:5 6:0"'))
+    show, leave_out = (_read_words(name, "[0-9]{1,3}", 'pages such as "2 7"') for name in ("show", "leave_out"))
+    return Answers({int(old): int(new) for old, new in pairs}, set(map(int, show)), set(map(int, leave_out)))
+
+
+def _read_words(field: str, pattern: str, allowed: str) -> set[str]:
+    words = set(request.form.get(field, "").split())
+    if not all(map(re.compile(pattern).fullmatch, words)):
+        raise BadRequestError([params.invalid_value(field, request.form[field], allowed)])
+    return words
 
 
 def _read_zip(file: IO[bytes]) -> tuple[str, dict[str, str]]:

@@ -1,11 +1,15 @@
-import pytest
-from hypothesis import given
-from hypothesis import strategies as st
+import random
+from collections import Counter
+from itertools import count, product
 
-from webapp.classroom.plans import lesson_plans
+import pytest
+
+from webapp.classroom.plans import lesson_plans, poll_questions
 from webapp.classroom.slides.page_ranges import Page, PageBlock, list_ranges
-from webapp.classroom.slides.pdf_replacement import replace_pdf
+from webapp.classroom.slides.pdf_replacement import GONE, AnswerError, Answers, Replacement
 from webapp.classroom.slides.plan_syntax import split_blocks
+
+OPTIONS = "- A\n- [x] B"
 
 
 @pytest.fixture(autouse=True, scope="module")
@@ -15,87 +19,122 @@ def _context(app):
 
 
 def write(slides):
-    """Return a plan in which "1-2" is a range, "1-2:x" has the note x, and any other word is a slide."""
+    """Return a plan in which "1-2" is a range, "1-2?q:x" has the question q and the note x, and a word is a slide."""
     parts = ["# Title"]
     for slide in slides.split():
-        pages, _, note = slide.partition(":")
-        parts.append(f"---\n![](old.pdf#page={pages})" if slide[0].isdigit() else f"## {slide}")
+        rest, _, note = slide.partition(":")
+        pages, _, question = rest.partition("?")
+        parts.append(f"---\n![](a.pdf#page={pages})" if slide[0].isdigit() else f"## {pages}")
+        parts += [f"? {question}\n{OPTIONS}"] if question else []
         parts += [f"Note: {note}"] if note else []
     return "\n\n".join(parts) + "\n"
 
 
-def replace(text, old, new):
-    """Replace a PDF whose pages have one word each. Returns the slides, in which "?" marks one to check."""
-    old, new = ([Page("page.webp", word) for word in words.split()] for words in (old, new))
+def compare(text, old, new):
+    """Compare two PDFs, given each page's text. Pages have the same picture if they read alike."""
+    old, new = ([Page("page.webp", words, image_id=words) for words in pages] for pages in (old, new))
     opening, blocks = split_blocks(text)
-    review = lesson_plans.review(replace_pdf(text, list_ranges((opening, *blocks)), old, new, "b.pdf"), {"b.pdf": new})
-    assert not review.problems
-    return " ".join(describe(entry.block) for entry in review.entries)
+    return Replacement(text, [each for each in list_ranges((opening, *blocks)) if each.source == "a.pdf"], old, new)
 
 
-def describe(block):
-    if not isinstance(block, PageBlock):
-        return block.title
-    notes = "".join(f":{word}" for word in block.notes_text.split() if word != "Note:")
-    return block.page.text + notes + ("?" if block.is_last and block.pages.needs_check else "")
+def confirm(replacement, places=(), leave_out=()):
+    """Return the text after keeping the sure matches and pressing Show the rest."""
+    sure = {number: replacement.sure[number] for number in replacement.asked & replacement.sure.keys()}
+    show = set(range(1, len(replacement.new) + 1)) - replacement.settled
+    return replacement.write("b.pdf", Answers(sure | dict(places), show, set(leave_out)))
 
 
-@pytest.mark.parametrize(
-    ("slides", "old", "new", "expected"),
-    [
-        pytest.param("1-2:n RUN 3", "a b c", "x a y b c z", "x a y b:n RUN c z", id="pages added"),
-        pytest.param("1:n 2 RUN 3", "a b c", "c b a", "c b RUN a:n", id="pages moved"),
-        pytest.param("1-2 RUN 3", "a1 b2 c3", "x1 a2 b3 c4", "x1 a2 b3 RUN c4", id="digits ignored"),
-        pytest.param("1-2:n RUN 3", "a b c", "x a B c", "x a B:n? RUN c", id="page edited"),
-        pytest.param("1-3 RUN 4", "a b b c", "x a b b c", "x a b b? RUN c", id="overlays"),
-        pytest.param("1-2:n RUN 3:m END", "a b c", "a c", "a c:n:m? RUN END", id="page deleted"),
-        pytest.param("1-3 RUN", "a b c", "a", "a? RUN", id="end deleted"),
-        pytest.param("1 3", "a b c", "x a b y c", "x a y? c", id="page stays left out"),
-        pytest.param("1 3", "a b-q c", "a b b-r b-q c x", "a b? b-r? c x", id="steps before a left-out page"),
-        pytest.param("1-2 RUN 3", "a b-q c", "a x b-r c", "a x b-r? RUN c", id="matched by its words"),
-        pytest.param("1-2 RUN 3", "a b-q c", "a x b-r b-s c", "a x? RUN b-r b-s c", id="tie"),
-        pytest.param("1-3 RUN", "a b-q c", "a x b-r y", "a x b-r y? RUN", id="counted from a match"),
-        pytest.param("1 3", "a b-q c", "a x b-r c", "a x? c", id="left-out page matched"),
-        pytest.param("1 3", "a b-q c", "a b b-q-r c", "a b? c", id="left-out page split"),
-        pytest.param("1 3", "a b-the c", "x a the-y c", "x? a? c", id="page hidden by one word"),
-        pytest.param("1-2 4", "a q q1 c", "a x q q1 c", "a x? q? q1? c", id="left-out page counted"),
-        pytest.param("1-2&check 3", "a 7 c", "a x 7 c", "a x? 7? c", id="flagged page lost"),
-        pytest.param("1-2&check 3", "a b c", "x a b c", "x a b? c", id="flagged page certain"),
-        pytest.param("1 3", "a b c", "x a y c z", "x? a y? c z?", id="left-out page lost"),
-        pytest.param("1-2 4", "a b b c", "a b b c", "a b? c", id="left-out overlay in the same file"),
-        pytest.param("1-2 4", "a b b c", "x a b b c", "x? a b? b? c", id="left-out overlay"),
-        pytest.param("1-2 RUN 4", "a b s c", "a s c", "a? RUN c", id="counted onto a left-out page"),
-        pytest.param("1", "a b", "b", "b?", id="only a left-out page remains"),
-        pytest.param("INTRO 3 1-2 3:again", "a b c", "a x b c", "INTRO c a x b c:again", id="own order"),
-        pytest.param("1-2 RUN 3", "", "a b c d", "a b? RUN c?", id="old PDF missing"),
-        pytest.param("1-2 4", "", "a b c d", "a b? d?", id="left out of a missing PDF"),
-    ],
-)
-def test_additions_follow_their_page_or_are_flagged(slides, old, new, expected):
-    assert replace(write(slides), old, new) == expected
-
-
-def test_deck_keeps_its_front_matter_and_a_range_keeps_its_directive():
-    text = "---\ntitle: T\n---\n![](a.pdf#page=1)\n\n---\n\n<!-- 5 min optional -->\n![](a.pdf#page=2)\n"
-    old, new = ([Page("page.webp", word) for word in words] for words in ("ab", "xayb"))
-    opening, blocks = split_blocks(text)
-
-    assert replace_pdf(text, list_ranges((opening, *blocks)), old, new, "b.pdf") == (
-        "---\ntitle: T\n---\n\n---\n![](b.pdf#page=1-3)\n\n---\n<!-- 5 min optional -->\n![](b.pdf#page=4)\n"
-    )
-
-
-def list_blocks(text, old, new):
-    old, new = ([Page("page.webp", word) for word in words] for words in (old, new))
-    opening, blocks = split_blocks(text)
-    review = lesson_plans.review(replace_pdf(text, list_ranges((opening, *blocks)), old, new, "b.pdf"), {"b.pdf": new})
+def read(text, pages):
+    review = lesson_plans.review(text, {"b.pdf": pages})
     assert not review.problems
     return [entry.block for entry in review.entries]
 
 
+def list_blocks(text, old, new, places=(), leave_out=()):
+    replacement = compare(text, old, new)
+    return read(confirm(replacement, places, leave_out), replacement.new)
+
+
+def describe(block):
+    name = block.page.text if isinstance(block, PageBlock) else block.heading
+    questions = "".join(f"?{question.prompt}" for question in block.questions)
+    return name + questions + "".join(f":{word}" for word in block.notes_text.split())
+
+
+@pytest.mark.parametrize(
+    ("slides", "old", "new", "places", "expected"),
+    [
+        pytest.param("1-2?q:n RUN 3", "abc", "xaybcz", {}, "x a y b?q:n RUN c z", id="pages added"),
+        pytest.param("1:n 2 RUN 3", "abc", "cba", {}, "c b RUN a:n", id="pages moved"),
+        pytest.param("1-2?q:n RUN 3", "abc", "axyc", {2: 3}, "a x y?q:n RUN c", id="page rewritten"),
+        pytest.param("1-2:n 3", "abc", "abc", {2: 3}, "a b c:n", id="sure match overruled"),
+        pytest.param("1-2?q:n RUN 3", "abc", "axc", {2: GONE}, "a:n ?q RUN x c", id="page gone"),
+        pytest.param("1?p:m A 2?q:n B 3", "abc", "ac", {2: GONE}, "a?p:m:n A ?q B c", id="gone after a question"),
+        pytest.param("1?q:n RUN 2", "ab", "b", {1: GONE}, "?q RUN b:n", id="first page gone"),
+        pytest.param("1 2?p 3?q:n", "abc", "a", {2: GONE, 3: GONE}, "a:n ?p ?q", id="end gone"),
+        pytest.param("1-3:n RUN 4", "abcd", "axd", {3: GONE}, "a x:n RUN d", id="gone after a rewritten page"),
+        pytest.param("1:m A 2?q:n B", "ab", "x", {1: 1, 2: 1}, "x?q:n:m A B", id="pages merged"),
+        pytest.param("1?p A 2?q B", "ab", "x", {1: 1, 2: 1}, "x?p A ?q B", id="merged with two questions"),
+        pytest.param("1 3", "abc", "xabyc", {}, "x a y c", id="page stays left out"),
+        pytest.param("1 3", "abc", "axyc", {2: 3}, "a x c", id="left-out page rewritten"),
+        pytest.param("1 3", "abc", "acx", {2: GONE}, "a c x", id="left-out page gone"),
+        pytest.param("1-3", "abcd", "abc", {4: 1}, "b c", id="leaving out beats a sure match"),
+        pytest.param("INTRO 3 1-2 3:again", "abc", "axbc", {}, "INTRO c a x b c:again", id="own order"),
+        pytest.param("1-2 RUN 4", "", "abcd", {2: 2, 3: 3}, "a b RUN d", id="old PDF missing"),
+    ],
+)
+def test_additions_go_where_the_answers_say(slides, old, new, places, expected):
+    assert " ".join(map(describe, list_blocks(write(slides), old, new, places))) == expected
+
+
+def test_guess_beyond_the_next_known_page_takes_no_question_past_its_answer():
+    old, new = ["a", "b c d", "exercise", "answer"], ["a", "answer", "b x y"]
+
+    blocks = list_blocks(write("1-3?q 4"), old, new, {3: GONE})
+
+    assert list(map(describe, blocks)) == ["a", "?q", "answer", "b x y"]
+
+
+@pytest.mark.parametrize(
+    ("places", "show", "leave_out", "reason"),
+    [
+        ({1: 1}, {2, 3, 4}, set(), "what became of page 2"),
+        ({1: 1, 2: 2}, {3}, set(), "Show or Leave out for new page 4"),
+        ({1: 1, 2: 1}, {2, 3, 4}, set(), "page 1 can't be left out and also have"),
+        ({1: 1, 2: 2}, {3, 4}, {1}, "page 1 can't be left out and also have"),
+        ({1: 1, 2: 2, 3: 3}, {4}, set(), "Page 3 needs no answer"),
+        ({1: 1, 2: 5}, {2, 3, 4}, set(), "no page 5"),
+        ({1: GONE, 2: 2}, set(), {1, 3, 4}, "at least one page"),
+    ],
+)
+def test_answers_must_be_complete_and_agree(places, show, leave_out, reason):
+    with pytest.raises(AnswerError, match=reason):
+        compare(write("1:n 3"), "abc", "axcy").write("b.pdf", Answers(places, show, leave_out))
+
+
+def test_leave_out_beats_show_and_a_sure_match():
+    assert list(map(describe, list_blocks(write("1-2"), "ab", "abx", leave_out={2, 3}))) == ["a"]
+
+
+def test_page_that_an_earlier_release_was_unsure_of_needs_an_answer():
+    replacement = compare(write("1-2&check 3"), "abc", "abc")
+
+    assert (replacement.settled, replacement.may_leave_out) == ({1, 3}, True)
+    assert confirm(replacement) == write("1-3").replace("a.pdf", "b.pdf")
+
+
+def test_deck_keeps_its_front_matter_and_a_range_keeps_its_directive():
+    text = "---\ntitle: T\n---\n![](a.pdf#page=1)\n\n---\n\n<!-- 5 min optional -->\n![](a.pdf#page=2)\n"
+
+    assert confirm(compare(text, "ab", "xayb")) == (
+        "---\ntitle: T\n---\n\n---\n![](b.pdf#page=1-3)\n\n---\n<!-- 5 min optional -->\n![](b.pdf#page=4)\n"
+    )
+
+
 @pytest.mark.parametrize("separator", ["---\n", ""])
 @pytest.mark.parametrize(
-    ("new", "optional"), [("abcde", "bc"), ("axbycze", "byc"), ("acbde", "cb"), ("abdce", "bc"), ("acde", "c")]
+    ("new", "optional"),
+    [("abcde", "bc"), ("axbycze", "byc"), ("acbde", "cb"), ("abdce", "bc"), ("acde", "c"), ("abxde", "bx")],
 )
 def test_directive_stays_with_the_pages_of_its_range(separator, new, optional):
     text = (
@@ -103,7 +142,7 @@ def test_directive_stays_with_the_pages_of_its_range(separator, new, optional):
         "---\n![](a.pdf#page=4-5)\n"
     )
 
-    blocks = list_blocks(text, "abcde", new)
+    blocks = list_blocks(text, "abcde", new, {2: new.find("b") + 1})
 
     assert "".join(block.page.text for block in blocks) == new
     assert "".join(block.page.text for block in blocks if "optional" in block.directive.flags) == optional
@@ -112,27 +151,24 @@ def test_directive_stays_with_the_pages_of_its_range(separator, new, optional):
 
 def test_new_last_page_comes_before_the_next_pdf():
     text = "# T\n\n---\n![](a.pdf)\n\n## Part 2\n![](c.pdf)\n"
-    old, new = ([Page("page.webp", word) for word in words] for words in ("a", "ab"))
 
-    result = replace_pdf(text, list_ranges(split_blocks(text)[1])[:1], old, new, "b.pdf")
-
-    assert result == text.replace("a.pdf", "b.pdf#page=1-2")
+    assert confirm(compare(text, "a", "ab")) == text.replace("a.pdf", "b.pdf#page=1-2")
 
 
-def test_minutes_of_a_deleted_page_are_kept():
+def test_minutes_of_a_gone_page_are_kept():
     text = "# T\n\n<!-- 5 min -->\n![](a.pdf#page=1)\n\n<!-- 3 min -->\n![](a.pdf#page=2)\n"
 
-    assert [block.directive.minutes for block in list_blocks(text, "ab", "a")] == [8]
+    assert [block.directive.minutes for block in list_blocks(text, "ab", "a", {2: GONE})] == [8]
 
 
-@pytest.mark.parametrize("addition", ["Note: Hello\n```\n# comment\n```", "? First\n- a\n- b"])
-def test_question_of_a_deleted_page_stays_a_question(addition):
-    text = f"# T\n\n![](a.pdf#page=1)\n\n{addition}\n\n---\n![](a.pdf#page=2)\n\n? Second\n- a\n- [x] b\n\nNote: B\n"
+def test_quiz_question_of_a_gone_page_keeps_its_directive():
+    name = poll_questions.list_quiz_names()[0]
+    text = f"# T\n\n![](a.pdf#page=1)\n\n---\n<!-- 3 min optional {name} -->\n![](a.pdf#page=2)\n\nNote: N\n"
 
-    page, question = list_blocks(text, "ab", "a")
+    page, question = list_blocks(text, "ab", "a", {2: GONE})
 
-    assert page.pages.needs_check
-    assert (question.questions[0].prompt, question.notes_text) == ("Second", "B")
+    assert (describe(page), page.has_question) == ("a:N", False)
+    assert str(question.directive) == f"<!-- 3 min optional {name} -->"
 
 
 @pytest.mark.parametrize(("new", "notes"), [("axb", ["One", "", "Two lines"]), ("a", ["Two lines One"])])
@@ -142,18 +178,116 @@ def test_notes_in_a_decks_comments_follow_their_page(new, notes):
         "---\n<!--\nTwo\nlines\n-->\n![](a.pdf#page=2)\n"
     )
 
-    assert [" ".join(block.notes_text.split()) for block in list_blocks(text, "ab", new)] == notes
+    blocks = list_blocks(text, "ab", new, {2: new.find("b") + 1})
+
+    assert [" ".join(block.notes_text.split()) for block in blocks] == notes
 
 
+def test_slide_never_becomes_the_opening_screen():
+    text = "---\nmarp: true\n---\n![](a.pdf#page=1)\n\n---\n# The answer\n\n---\n![](a.pdf#page=2)\n"
+
+    with pytest.raises(AnswerError, match="would also change another slide"):
+        confirm(compare(text, "ab", "b"), {1: GONE})
+
+
+class Lecture:
+    """A random lecture and its next version. A page is its lines, each with the old page that it comes from."""
+
+    def __init__(self, seed):
+        self.random = random.Random(seed)
+        self._words = map("".join, product("abcdefghij", repeat=4))
+        self.old = []
+        for number in range(1, 15):
+            # As a solution does, a page may repeat the one before it, and add a line.
+            repeated = self.old[-1] if self.old and self.random.random() < 0.3 else []
+            self.old.append([*repeated, *self.invent(number, 1 if repeated else self.random.randint(1, 5))])
+        self.new = list(self.old)
+        self.changes = self.random.choices(["split", "copy", "merge", "reword", "move", "delete", "add"], k=5)
+        for change in self.changes:
+            page = self.new.pop(index := self.random.randrange(len(self.new) - 1))
+            self.new[index:index] = getattr(self, change)(page, index)
+
+    def invent(self, number, line_count):
+        return [(number, f"the {next(self._words)} of {next(self._words)}") for _ in range(line_count)]
+
+    def split(self, page, _index):
+        return [page[: len(page) // 2], page[len(page) // 2 :]]
+
+    def copy(self, page, _index):
+        self.move(page, _index)
+        return [page]
+
+    def merge(self, page, index):
+        target = self.random.choice([max(index - 1, 0), index, self.random.randrange(len(self.new))])
+        self.new[target] = self.new[target] + page
+        return self.random.choice([[], [page]])
+
+    def reword(self, page, _index):
+        return [[(number, f"{line.rpartition(' ')[0]} {next(self._words)}") for number, line in page]]
+
+    def move(self, page, _index):
+        self.new.insert(self.random.randrange(len(self.new)), page)
+        return []
+
+    def delete(self, _page, _index):
+        return []
+
+    def add(self, page, _index):
+        return [page, self.invent(0, 3)]
+
+    def list_texts(self):
+        footers = self.random.choice([("Autumn", "Autumn"), ("Autumn", "Spring"), ("Autumn {}", "Spring term {}")])
+        for pages, footer in zip((self.old, self.new), footers, strict=True):
+            yield ["\n".join([*(line for _, line in page), footer.format(n)]) for n, page in enumerate(pages, 1)]
+
+    def write_plan(self, left_out):
+        ids, slides = count(), []
+        for number in sorted(set(range(1, len(self.old) + 1)) - left_out):
+            question, note, slide = (self.random.random() < 0.2 for _ in range(3))
+            slides.append(f"{number}{f'?q{next(ids)}' * question}{f':n{next(ids)}' * note}")
+            slides += [self.random.choice([f"RUN:n{next(ids)}", f"Vote?q{next(ids)}"])] * slide
+        text = write(" ".join(slides)).replace("## RUN", "---\n<!-- 3 min /redelivery -->")
+        deck = "---\nmarp: true\n---\n" + text.replace("## Vote", "---\n## Vote")
+        return self.random.choice([text, deck])
+
+
+def take_stock(blocks):
+    return Counter(
+        name
+        for block in blocks
+        for name in (*block.notes_text.split(), block.directive.url, *(each.prompt for each in block.questions))
+        if name
+    )
+
+
+@pytest.mark.parametrize("start", [0, *(pytest.param(start, marks=pytest.mark.slow) for start in range(50, 500, 50))])
 @pytest.mark.integration
-@given(*[st.lists(st.sampled_from("abcdef"), min_size=1, max_size=7)] * 2, st.sets(st.integers(1, 7)))
-def test_every_new_page_shows_once_in_order_and_nothing_that_was_added_is_lost(old, new, chosen):
-    numbers = range(1, len(old) + 1)
-    added = [number for number in numbers if number in chosen]
-    text = write(" ".join(f"{n}:n{n} RUN{n}" if n in added else str(n) for n in numbers))
+def test_no_revision_shows_a_left_out_page_without_an_answer_or_loses_an_addition(start):
+    reached = Counter()
+    for seed in range(start, start + 50):
+        lecture = Lecture(seed)
+        left_out = set(lecture.random.sample(range(1, len(lecture.old) + 1), 3))
+        text = lecture.write_plan(left_out)
+        replacement = compare(text, *lecture.list_texts())
+        numbers = set(range(1, len(lecture.new) + 1))
+        public = {line for n, page in enumerate(lecture.old, 1) if n not in left_out for line, _ in page}
+        private = {n for n in numbers if any(line in left_out - public for line, _ in lecture.new[n - 1])}
+        # This instructor keeps what is preselected, says that each other page is gone, and never presses Show.
+        places = {number: replacement.sure.get(number, GONE) for number in replacement.asked}
+        unanswered = numbers - replacement.settled - set(places.values())
 
-    slides = replace(text, " ".join(old), " ".join(new)).replace("?", "").split()
+        blocks = read(replacement.write("b.pdf", Answers(places, set(), unanswered)), replacement.new)
 
-    assert [slide[0] for slide in slides if slide[0] != "R"] == new
-    assert sorted(slide for slide in slides if slide[0] == "R") == [f"RUN{n}" for n in added]
-    assert sorted(note for slide in slides for note in slide.split(":")[1:]) == [f"n{n}" for n in added]
+        shown = [block.number for block in blocks if isinstance(block, PageBlock)]
+        assert not private.intersection(shown), seed
+        assert shown == sorted(set(shown))
+        assert take_stock(blocks) == take_stock(split_blocks(text)[1]), seed
+        # This one puts the other additions on any page, and shows all that they may.
+        free = sorted(numbers - {places[number] for number in left_out})
+        places |= {number: lecture.random.choice(free) for number in replacement.asked - left_out}
+        blocks = read(confirm(replacement, places), replacement.new)
+        assert [block.number for block in blocks if isinstance(block, PageBlock)] == free
+        assert take_stock(blocks) == take_stock(split_blocks(text)[1]), seed
+        reached.update([*lecture.changes, *["private"] * len(private), *["shown"] * len(shown)])
+    assert len(reached) == 9
+    assert reached["shown"] > 50 * 4  # Asking about every page would also be safe.

@@ -3,15 +3,15 @@
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace
-from itertools import takewhile
 
 from webapp.classroom.library.editing import page_edits
 from webapp.classroom.library.editing.slide_edits import Change, Draft, Edit, EditError
 from webapp.classroom.library.editing.undoable_edits import UNSAFE, rewrite
 from webapp.classroom.slides.dialects import DECK_MARKER, PLAN_MARKER
 from webapp.classroom.slides.page_ranges import PageBlock
+from webapp.classroom.slides.pdf_stops import find_question
 from webapp.classroom.slides.plan_blocks import Block
-from webapp.classroom.slides.plan_lines import OPTION, read_lines
+from webapp.classroom.slides.plan_lines import read_lines
 from webapp.classroom.slides.plan_syntax import find_place_for_format
 
 
@@ -67,9 +67,5 @@ def _list_slide_cuts(draft: Draft, index: int) -> Iterator[Change]:
 
 def _cut_question(draft: Draft, index: int) -> Change:
     page = draft.slides[index]
-    first = page.questions[-1].line_number
-    end = min([draft.find_last_line(index) + 1, *(note.number for note in page.notes if note.number > first)])
-    below = (line for line in read_lines(draft.text) if first < line.number < end)
-    options = takewhile(lambda line: OPTION.fullmatch(line.text) or not line.text[:1].strip(), below)
-    last = max((line.number for line in options), default=first)
-    return draft.replace_lines(first, last, "")
+    lines = find_question(page, read_lines(draft.text), page.line_number, draft.find_last_line(index) + 1)
+    return draft.replace_lines(lines[0], lines[-1], "")

@@ -3,7 +3,6 @@
 As in `slide_edits`, the result is read again, and is used only if it has exactly the slides that were intended.
 """
 
-import re
 from dataclasses import replace
 
 from webapp.classroom.library.editing.slide_edits import Draft, Edit, EditError
@@ -62,7 +61,7 @@ def join_ranges(draft: Draft, index: int) -> str:
 
 
 def leave_out(draft: Draft, index: int) -> Edit:
-    """Return the edit that takes the page at `index` out of the plan. The slides after it stay, and keep its flag."""
+    """Return the edit that takes the page at `index` out of the plan. The slides after it stay."""
     pdf = _Pdf(draft, index)
     stop = pdf.stops.get(index)
     if not stop:
@@ -79,7 +78,6 @@ def leave_out(draft: Draft, index: int) -> Edit:
         expected[heir] = replace(expected[heir], directive=stop.directive)
     del expected[index], pdf.stops[index]
     earlier = [other for other in pdf.stops if other < index]
-    pdf.stops[max(earlier, default=min(pdf.stops))].needs_check |= stop.needs_check and bool(stop.after)
     lines = pdf.stops[earlier[-1]].after if earlier else pdf.head
     lines[:] = join(lines, stop.above, stop.below, stop.after)
     return rewrite(draft, pdf.write(), expected, f"Page {stop.number} is left out.")
@@ -110,7 +108,7 @@ def put_back(draft: Draft, index: int, number: int) -> Edit:
 def move(draft: Draft, index: int, number: int) -> Edit:
     """Return the edit that puts the slide at `index` directly after a page.
 
-    If that slide is a page, it stays and loses its flag. What was added to it and the slides after it move instead.
+    If that slide is a page, it stays. What was added to it and the slides after it move instead.
     """
     if not index:
         raise EditError("The opening screen can't be moved")
@@ -125,15 +123,6 @@ def move(draft: Draft, index: int, number: int) -> Edit:
     return rewrite(draft, text, expected, f"Moved {'to' if index in pdf.stops else 'after'} page {number}.")
 
 
-def confirm(draft: Draft, index: int) -> Edit:
-    """Return the edit that clears the flag of the page at `index`."""
-    page, lines = draft.slides[index], list(draft.lines)
-    if not (isinstance(page, PageBlock) and page.checked_line):
-        raise EditError("This slide has no flag")
-    lines[page.pages.line_number - 1] = re.sub(r"(?i)&check(?=>?\)\s*$)", "", lines[page.pages.line_number - 1])
-    return rewrite(draft, "\n".join(lines), list(draft.slides), f"Page {page.number} is checked.")
-
-
 def _has_own(page: Block) -> bool:
     return bool(page.notes or page.has_question)
 
@@ -141,7 +130,6 @@ def _has_own(page: Block) -> bool:
 def _move_additions(pdf: _Pdf, slides: list[Block], index: int, target: int) -> slice:
     """Give one page's notes, question and own minutes to another, in `pdf` and `slides`. Return the slides after it."""
     page, stop, other = slides[index], pdf.stops[index], pdf.stops[target]
-    stop.needs_check = False
     if target != index:
         if _has_own(page) and _has_own(slides[target]):
             raise EditError(f"Pages {stop.number} and {other.number} both have their own notes or question")

@@ -16,7 +16,7 @@ from webapp.classroom.plans import crash_votes, lesson_plans, locations
 from webapp.classroom.plans.lesson_plans import CheckedPlan, PlanEntry
 from webapp.classroom.plans.models import CrashRun
 from webapp.classroom.slides.dialects import DECK_MARKER, PLAN_MARKER, Kind, indent_marker
-from webapp.classroom.slides.page_ranges import PageBlock, Pdfs, list_flagged
+from webapp.classroom.slides.page_ranges import PageBlock, Pdfs
 from webapp.classroom.slides.plan_lines import Omission
 from webapp.db.extension import get_database
 
@@ -53,7 +53,6 @@ def render_preview(text: str, *plan_names: str) -> Markup:
         suggests_pdf=any(map(LOST_LOOK.search, left_out)),
         page_counts={source: len(pdfs.get(source, ())) for source in sources},
         unused_pages=_list_unused_pages(review, pdfs),
-        flagged=list_flagged(review.blocks),
         range_problems={each.line_number: each.message for each in omissions if each.kind == "unshown PDF"},
         passes_the_end=passes_the_end(review),
         exceeded_download_size=_find_exceeded_download_size(review, *plan_names),

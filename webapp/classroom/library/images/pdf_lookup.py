@@ -9,8 +9,8 @@ from webapp.classroom.limits import MAX_SLIDES
 from webapp.classroom.pictures import page_labels
 from webapp.classroom.plans import lesson_plans
 from webapp.classroom.plans.models import Plan
-from webapp.classroom.slides import pdf_replacement
 from webapp.classroom.slides.page_ranges import Page, list_ranges
+from webapp.classroom.slides.pdf_replacement import Replacement
 from webapp.classroom.slides.pdf_stops import RangeError
 from webapp.classroom.slides.plan_syntax import split_blocks
 from webapp.http.limits import yield_to_others
@@ -33,11 +33,8 @@ def parse(text: str, *plan_names: str) -> Plan:
     return lesson_plans.parse(text, find(text, *plan_names))
 
 
-def replace_pdf(text: str, old_source: str, new_path: str, *plan_names: str) -> str:
-    """Return a plan's text with a stored PDF in place of one of its own, as `pdf_replacement` describes.
-
-    Raises RangeError.
-    """
+def compare(text: str, old_source: str, new_path: str, *plan_names: str) -> Replacement:
+    """Compare a stored PDF with one of a plan's own. Raises RangeError."""
     old_path = normalize_path(old_source) or ""
     image_ids = image_lookup.find({old_path, new_path}, *plan_names)
     opening, blocks = split_blocks(text)
@@ -47,13 +44,15 @@ def replace_pdf(text: str, old_source: str, new_path: str, *plan_names: str) -> 
     if unread := lines - {pages.line_number for pages in ranges}:
         raise RangeError(f"Line {min(unread)} has a range that can't be read. Correct it first")
     old, new = (_read_pages(path, image_ids) for path in (old_path, new_path))
-    return pdf_replacement.replace_pdf(text, ranges[:MAX_SLIDES], old, new, new_path)
+    if not new:
+        raise RangeError("The new PDF is no longer on the server. Choose it again")
+    return Replacement(text, ranges[:MAX_SLIDES], old, new)
 
 
 def _read_pages(pdf_path: str, image_ids: dict[str, str]) -> tuple[Page, ...]:
     """Return the pages of a PDF, given the IDs of images by path."""
     paths = takewhile(image_ids.get, pdf_files.list_page_paths(pdf_path))
-    return tuple(Page(path, *_read_label(image_ids[path])) for path in paths)
+    return tuple(Page(path, *_read_label(image_ids[path]), image_ids[path]) for path in paths)
 
 
 @cached(5_000_000, size=lambda label: len(repr(label)) + 200)

@@ -8,8 +8,8 @@ import pytest
 from webapp.classroom.library.editing import page_edits, slide_edits
 from webapp.classroom.library.editing.slide_edits import Draft, EditError
 from webapp.classroom.plans import lesson_plans
-from webapp.classroom.slides.page_ranges import Page, PageBlock, list_flagged, list_ranges
-from webapp.classroom.slides.pdf_replacement import replace_pdf
+from webapp.classroom.slides.page_ranges import Page, PageBlock, list_ranges
+from webapp.classroom.slides.pdf_replacement import Answers, Replacement
 from webapp.classroom.slides.plan_syntax import split_blocks
 
 PDFS = {name: [Page(f"{name}/{n}.webp", text) for n, text in enumerate("abccdeef", 1)] for name in ("a.pdf", "b.pdf")}
@@ -45,20 +45,19 @@ def press(text, button, *arguments):
         (["1-8"], "leave_out", [3], ["1-2", "4-8"]),
         (["1-2", "## Q", "3-8"], "leave_out", [2], ["1", "## Q", "3-8"]),
         (["1", "## Q", "2-8"], "leave_out", [1], ["## Q", "2-8"]),
-        (["1-3&check", "## Q", "4-8"], "leave_out", [3], ["1-2&check", "## Q", "4-8"]),
-        (["1&check", "## Q", "2"], "leave_out", [1], ["## Q", "2&check"]),
-        (["1-3&check", "4-8"], "leave_out", [3], ["1-2", "4-8"]),
+        (["1-3&check", "## Q", "4-8"], "leave_out", [3], ["1-2", "## Q", "4-8"]),
+        (["1-3&check", "4-8"], "leave_out", [2], ["1", "3&check", "4-8"]),
         (["1-7", "## Q", OTHER_PDF, "## End"], "put_back", [1, 8], ["1-7", "## Q", "8", OTHER_PDF, "## End"]),
         ([timed("9 min optional", "1-2"), "4"], "put_back", [1, 3], [timed("9 min optional", "1-3"), "4"]),
         ([timed("9 min optional", 2)], "put_back", [1, 1], [timed("0 min optional", 1), timed("9 min optional", 2)]),
-        ([timed("9 min optional", "1&check"), "2-3"], "move", [1, 3], ["1-2", timed("9 min optional", 3)]),
+        ([timed("9 min optional", "1"), "2-3"], "move", [1, 3], ["1-2", timed("9 min optional", 3)]),
         (["1-2", "4-8"], "put_back", [1, 3], ["1-8"]),
         (["1", "## Q", "3-8"], "put_back", [1, 2], ["1", "## Q", "2-8"]),
         (["1-2", "## Q", "3-8"], "move", [3, 5], ["1-5", "## Q", "6-8"]),
         (["1", "## A", "2-8", "## Q"], "move", [10, 1], ["1", "## Q", "## A", "2-8"]),
         (["1\n\nNote: N", "2-8\n\nText"], "move", [9, 1], ["1\n\nNote: N", "---\n\nText", "2-8"]),
-        (["1&check\n\nNote: N", "## A", "## B", "2-8"], "move", [1, 4], ["1-4\n\nNote: N", "## A", "## B", "5-8"]),
-        (["1&check", "## Q", "2-8\n\nNote: N"], "move", [1, 8], ["1-8\n\nNote: N", "## Q"]),
+        (["1\n\nNote: N", "## A", "## B", "2-8"], "move", [1, 4], ["1-4\n\nNote: N", "## A", "## B", "5-8"]),
+        (["1", "## Q", "2-8\n\nNote: N"], "move", [1, 8], ["1-8\n\nNote: N", "## Q"]),
     ],
 )
 def test_button_rewrites_the_ranges(before, button, arguments, after):
@@ -92,8 +91,8 @@ def test_range_keeps_its_minutes_without_its_first_page():
         (["1", "## Q"], "move", [2, 2], "Page 2 is left out"),
         (["1", "## Q"], "move", [2, 9], "from 1 to 8"),
         (["1", "## Q", "1"], "move", [2, 1], "more than once"),
-        (["1&check\nNote: N", f"2\n{QUESTION}"], "move", [1, 2], "both have their own"),
-        ([timed("9 min", "1&check"), timed("2 min", 2)], "move", [1, 2], "both have minutes"),
+        (["1\nNote: N", f"2\n{QUESTION}"], "move", [1, 2], "both have their own"),
+        ([timed("9 min", "1"), timed("2 min", 2)], "move", [1, 2], "both have minutes"),
         (["1-3", "## Q", "4-9"], "leave_out", [2], "Line 9 goes past the end"),
         (["## Q"], "move", [1, 1], "no page of a PDF"),
     ],
@@ -129,19 +128,23 @@ def list_pages(slides):
 def replace_with_itself(draft, _index):
     opening, blocks = split_blocks(draft.text)
     ranges = [pages for pages in list_ranges((opening, *blocks)) if pages.source == "a.pdf"]
-    text = replace_pdf(draft.text, ranges, PDFS["a.pdf"], PDFS["a.pdf"], "a.pdf")
+    replacement = Replacement(draft.text, ranges, PDFS["a.pdf"], PDFS["a.pdf"])
+    answers = Answers({number: number for number in replacement.asked}, set(list_pages(draft.slides)), set())
+    text = replacement.write("a.pdf", answers)
     return slide_edits.Edit((slide_edits.Change(0, len(draft.text), text),))
 
 
 def check_pages(button, index, before, after):
-    """Only the page whose button was pressed may lose its flag or `optional`, and none may return unnoticed."""
+    """Only the page whose button was pressed may lose its `optional`, and none may return unasked."""
     pressed = list_pages([before.slides[index]]) if button in (page_edits.leave_out, page_edits.move) else []
-    for select in (list_flagged, lambda slides: [slide for slide in slides if "optional" in slide.directive.flags]):
-        assert set(list_pages(select(before.slides))) <= {*list_pages(select(after.slides)), *pressed}
+    was_optional, is_optional = (
+        list_pages(slide for slide in draft.slides if "optional" in slide.directive.flags) for draft in (before, after)
+    )
+    assert set(was_optional) <= {*is_optional, *pressed}
     numbers = list_pages(after.slides)
     assert numbers == sorted(set(numbers))
     if button is not page_edits.put_back:
-        assert set(numbers) <= {*list_pages(before.slides), *list_pages(list_flagged(after.slides))}
+        assert set(numbers) <= set(list_pages(before.slides))
 
 
 @pytest.mark.integration

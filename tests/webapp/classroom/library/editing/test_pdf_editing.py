@@ -73,11 +73,28 @@ def test_slide_without_a_heading_is_not_listed_as_the_page_before_it(app):
     assert [item.title for item in plan.items] == ["Page 1", "Page 2", "After page 2"]
 
 
-def replace_pdf(client, url, data, name="lecture.pdf", headers=JSON, text=NOTED):
-    """Send the editor's form with the preview's button."""
+def compare(client, url, data, name="lecture.pdf", text=NOTED):
+    """Send a PDF with the preview's button."""
     button = read(client, url).select_one("button[name=pdf]")
-    form = {"plan": text, "pdf": button["value"], "version": 1, "file": (io.BytesIO(data), name)}
-    return client.post(button["formaction"], data=form, headers=headers)
+    form = {"plan": text, "pdf": button["value"], "file": (io.BytesIO(data), name)}
+    return client.post(button["data-url"], data=form, headers=JSON)
+
+
+def open_dialog(client, url, data, text=NOTED):
+    return BeautifulSoup(compare(client, url, data, text=text).json["questions"], "html.parser")
+
+
+def replace_pdf(client, url, data, text=NOTED):
+    return confirm(client, open_dialog(client, url, data, text), text)
+
+
+def confirm(client, dialog, text=NOTED, **answers):
+    """Unless `answers` say otherwise, this accepts the pages that the dialog suggests, and shows the rest."""
+    form = dialog.select_one("#pdf-answers")
+    places = (f"{pair['data-old']}:{pair.select_one('[type=number]')['value']}" for pair in form.select("[data-old]"))
+    show = " ".join(page["data-new"] for page in form.select("[data-new]"))
+    fields = {"pdf": "lecture.pdf", "new_pdf": form["data-new-pdf"], "places": " ".join(places), "show": show}
+    return client.post(form["action"], data={"plan": text, **fields, **answers}, headers=JSON)
 
 
 def save(client, url, text, version):
@@ -87,7 +104,7 @@ def save(client, url, text, version):
 @pytest.mark.integration
 @pytest.mark.keeps_postgres
 @pytest.mark.usefixtures("each_database")
-def test_replaced_pdf_keeps_and_flags_a_note_and_the_earlier_text_still_has_the_earlier_pages(app):
+def test_replaced_pdf_keeps_a_note_and_the_earlier_text_still_has_the_earlier_pages(app):
     teacher = sign_in(app)
     url = upload(teacher, LECTURE).json["location"]
 
@@ -95,17 +112,11 @@ def test_replaced_pdf_keeps_and_flags_a_note_and_the_earlier_text_still_has_the_
 
     assert list_titles(teacher, url) == TITLES
     assert list_titles(teacher, save(teacher, url, text, 1)) == NEW_TITLES
-    (flagged,) = read(teacher, url).select(".card:has(.check-page)")
-    assert "Acks, again" in flagged.h2.text
-    assert "Mine." in flagged.select_one(".preview-notes").text
-    page = read(teacher, url)
-    assert page.select_one(".flag-count:not([hidden])").text == "1 to check"
-    assert page.select_one("a[aria-label='Page 3']")["href"] == f"#{flagged.select_one('.check-page')['id']}"
-    assert not page.select("#left-out, .slide-number")
-    assert flagged.select_one(".pdf-page a")["href"] == flagged.img["src"]
-    assert read(teacher, "/teach").find("a", string="1 to check")["href"] == f"{url}#first-flag"
+    (noted,) = read(teacher, url).select(".card:has(.preview-notes)")
+    assert "Acks, again" in noted.h2.text
+    assert noted.select_one(".pdf-page a")["href"] == noted.img["src"]
     assert list_titles(teacher, save(teacher, url, NOTED, 2)) == TITLES
-    refusal = replace_pdf(teacher, url, REVISED, text=NOTED.replace("1-2", "1,2"))
+    refusal = compare(teacher, url, REVISED, text=NOTED.replace("1-2", "1,2"))
     assert "Line 4 has a range that can't be read" in refusal.json["message"]
 
 
@@ -145,16 +156,41 @@ def test_class_is_updated_with_a_replaced_pdf_and_keeps_its_vote(app):
 
 
 @pytest.mark.integration
-def test_pdf_is_replaced_and_restored_without_javascript(app):
+@pytest.mark.parametrize(("last", "chosen"), [("3", ["show"] * 4), ("2", [])], ids=["all shown", "one left out"])
+def test_dialog_preselects_only_sure_matches_and_show_if_nothing_is_left_out(app, last, chosen):
     teacher = sign_in(app)
     url = upload(teacher, LECTURE).json["location"]
+    text = f"# T\n![](lecture.pdf#page=1)\nNote: A\n---\n![](lecture.pdf#page=2-{last})\nNote: B\n"
 
-    page = BeautifulSoup(replace_pdf(teacher, url, REVISED, headers={}).text, "html.parser")
+    dialog = open_dialog(teacher, url, make_pdf("New", "Queues\nWhy they help", "Nacks", "A reply"), text)
 
-    assert len(page.select(".pdf-page img")) == 4
-    form = page.select_one("#pdf-replaced:not([hidden])")
-    restored = teacher.post(form["action"], data={field["name"]: field["value"] for field in form.select("input")})
-    assert BeautifulSoup(restored.text, "html.parser").textarea.text.strip() == NOTED.strip()
+    pairs = [(pair["data-old"], bool(pair.select("[checked]"))) for pair in dialog.select("[data-old]")]
+    assert pairs == [*((number, False) for number in sorted({last, "3"})), ("1", True)]
+    assert [choice["value"] for choice in dialog.select("[data-new] [checked]")] == chosen
+    assert {teacher.get(picture["src"]).status_code for picture in dialog.select("img")} == {200}
+
+
+@pytest.mark.integration
+def test_bad_answers_are_refused_by_name(app):
+    teacher = sign_in(app)
+    url = upload(teacher, LECTURE).json["location"]
+    dialog = open_dialog(teacher, url, REVISED)
+    answers = [("places", ""), ("places", "2=3"), ("places", "2:9"), ("show", ""), ("show", "9" * 5_000)]
+    answers += [("leave_out", "x"), ("new_pdf", "\0-0123456789ab.pdf"), ("pdf", "other.pdf")]
+
+    for field, value in answers:
+        response = confirm(teacher, dialog, **{field: value})
+        assert (response.status_code, response.json["problems"][0]["field"]) == (400, field)
+    assert "Choose it again" in confirm(teacher, dialog, new_pdf="a-0123456789ab.pdf").json["message"]
+
+
+def test_preview_says_that_replacing_needs_javascript(app):
+    response = sign_in(app).post("/teach/plans/preview", data={"plan": NOTED})
+
+    page = BeautifulSoup(response.text, "html.parser")
+
+    assert "needs JavaScript" in page.select_one(".preview-pdf .no-script-only").text
+    assert page.select_one("button.script-only[name=pdf]")
 
 
 @pytest.mark.integration
@@ -163,16 +199,12 @@ def test_pdf_is_replaced_and_restored_without_javascript(app):
     [("a.pdf", make_locked_pdf(), "needs a password"), ("a.pptx", b"PK", "as a PDF"), ("a.md", b"#", "must be a PDF")],
     ids=["locked", "PowerPoint", "Markdown"],
 )
-def test_bad_replacement_keeps_the_text_and_stores_nothing(app, name, data, cause):
+def test_bad_replacement_names_the_cause_and_stores_nothing(app, name, data, cause):
     teacher = sign_in(app)
     url = upload(teacher, LECTURE).json["location"]
     before = count_rows(app)
 
-    page = BeautifulSoup(replace_pdf(teacher, url, data, name, headers={}).text, "html.parser")
-
-    assert cause in page.select_one("#save-problem").text
-    assert page.textarea.text.strip() == NOTED.strip()
-    assert cause in replace_pdf(teacher, url, data, name).json["message"]
+    assert cause in compare(teacher, url, data, name).json["message"]
     assert count_rows(app) == before
 
 
@@ -182,20 +214,21 @@ def test_pdf_is_not_replaced_while_a_range_goes_past_its_end(app):
     url = upload(teacher, LECTURE).json["location"]
     before = count_rows(app)
 
-    response = replace_pdf(teacher, url, REVISED, text=NOTED.replace("page=3", "page=3-4"))
+    response = compare(teacher, url, REVISED, text=NOTED.replace("page=3", "page=3-4"))
 
     assert "Line 9 goes past the end" in response.json["message"]
     assert count_rows(app) == before
 
 
-def test_move_is_offered_for_a_flagged_pages_minutes_and_names_one_of_two_pdfs(app):
+def test_stored_check_is_listed_and_a_pages_move_names_one_of_two_pdfs(app):
     teacher = sign_in(app)
     url = upload(teacher, LECTURE).json["location"]
-    save(
-        teacher, url, "# T\n---\n<!-- 5 min -->\n![](lecture.pdf#page=1&check)\n![](lecture.pdf#page=2)\n![](b.pdf)", 1
-    )
+    save(teacher, url, "# T\n---\n![](lecture.pdf#page=1-2&check)\nNote: Mine.\n---\n![](b.pdf)", 1)
 
-    assert "lecture.pdf" in read(teacher, url).select_one(".check-page [data-arrange=move]")["data-label"]
+    page = read(teacher, url)
+
+    assert "Line 3 shows page 2, which you may have left out" in page.select_one("#left-out").text
+    assert "lecture.pdf" in page.select_one("[data-page='2'] [data-arrange=move]")["data-label"]
 
 
 def test_teach_says_how_to_upload_a_pdf_without_a_key(tmp_path):
@@ -241,8 +274,9 @@ def test_plan_file_whose_pdf_has_lost_a_page_opens_as_a_copy_instead_of_a_class(
     assert teacher.post("/teach", data=form, headers=JSON).json["id"]
 
 
-def test_only_an_instructor_can_send_a_replacement(app):
-    assert app.test_client().post("/teach/plans/upload/pdf", headers=JSON).status_code == 403
+@pytest.mark.parametrize("url", ["/teach/plans/upload/pdf", "/teach/plans/replace-pdf"])
+def test_only_an_instructor_can_send_a_replacement(app, url):
+    assert app.test_client().post(url, headers=JSON).status_code == 403
 
 
 @pytest.mark.parametrize(

@@ -35,5 +35,4 @@ def test_replacing_it_with_the_same_file_moves_no_question(previous_release, tmp
 
     titles = [title.text.partition(" · ")[0] for title in page.select(".preview-items h2")]
     assert titles[1:] == [title for n in numbers for title in (f"Page {n}", f"Vote {n}")]
-    assert [card["data-page"] for card in page.select(".card:has(.check-page)")] == ["3", "4", "5"]
     assert "Page 2 · Why a worker needs a lease" in page.text

@@ -1,0 +1,74 @@
+import pytest
+
+from webapp.classroom.slides import page_matching
+from webapp.classroom.slides.page_ranges import Page
+
+EXERCISE = "Exercise\nA worker sends the receipt and crashes before its ack\nHow many receipts arrive"
+SOLUTION = f"{EXERCISE}\nTwo"
+LEASES = "Leases hide a job from other workers for thirty seconds"
+
+
+def match(old, new, left_out=(), footers=("", "")):
+    """Return each old page's successor, with "?" if that isn't sure. Pages have the same picture if they read alike."""
+    texts = (
+        [f"{text}\n{footer.format(number)}" for number, text in enumerate(pages, 1)]
+        for pages, footer in zip((old, new), footers, strict=True)
+    )
+    old, new = ([Page("", text, image_id=text) for text in pages] for pages in texts)
+    matches = sorted(page_matching.match(old, new, set(left_out)).items())
+    return " ".join(f"{number}{'' if is_sure else '?'}" for _, (number, is_sure) in matches)
+
+
+def test_new_footer_and_new_page_numbers_leave_matches_sure():
+    footers = ("Distributed Systems in the autumn {}", "Large Programs, spring term\n{}")
+
+    assert match(["Acks", "Leases", "Retries"], ["Hi", "Retries", "Acks", "Leases"], footers=footers) == "3 4 2"
+
+
+def test_word_that_changed_on_every_page_leaves_matches_sure():
+    old, new = (
+        [f"All about {food}\nThe shop {verb} fresh {food}" for food in ("jam", "figs", "kale")]
+        for verb in ("sells", "stocks")
+    )
+
+    assert match(old, new, left_out=[3]) == "1 2 3"
+
+
+def test_pages_that_are_alike_are_paired_in_order_but_neither_is_sure():
+    assert match([EXERCISE, SOLUTION], [LEASES, EXERCISE, SOLUTION], footers=("1", "2")) == "2? 3?"
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "expected"),
+    [
+        pytest.param(["a", "7", "8"], ["8", "a", "7"], "2 3 1", id="no words"),
+        pytest.param([EXERCISE, SOLUTION], [LEASES, EXERCISE, SOLUTION], "2 3", id="nearly the same words"),
+        pytest.param(["a", "b", "b"], ["a", "b", "b"], "1 2 3", id="same file"),
+        pytest.param(["a", "b"], ["a", "b", "b"], "1 2?", id="copied"),
+    ],
+)
+def test_picture_makes_a_match_sure_if_no_other_page_has_it(old, new, expected):
+    assert match(old, new) == expected
+
+
+def test_page_like_no_other_gets_the_place_after_the_page_before_it():
+    assert match(["a", "b", "c", "d"], ["x", "a", "y", "c"]) == "2 3? 4 4?"
+
+
+def test_neighbors_of_an_unsure_left_out_page_are_unsure():
+    assert match(["a", "b", "c", "d", "e"], ["a", "b", "d", "e"], left_out=[3]) == "1 2? 3? 3? 4"
+
+
+def test_page_that_gained_a_left_out_pages_words_is_unsure():
+    old, new = [LEASES, "a", "b", "Twenty"], [f"{LEASES} Twenty", "a", "b", "Twenty"]
+
+    assert (match(old, new), match(old, new, left_out=[4])) == ("1 2 3 4", "1? 2 3 4")
+
+
+def test_matching_lets_other_requests_run_for_every_page(monkeypatch):
+    turns = []
+    monkeypatch.setattr(page_matching, "yield_to_others", lambda: turns.append(1))
+
+    match(list("abcdefgh"), list("stuvwxyz"))
+
+    assert len(turns) >= 16
