@@ -274,6 +274,38 @@ def test_beside_an_lms_name_only_loose_files_that_are_not_code_lose_their_rows(n
     assert list_ids(names) == ids.split()
 
 
+@pytest.mark.parametrize(
+    ("names", "ids"),
+    [
+        (["class/kim/a.py", "class/lou/a.py", "class/ned/README.md", "roster.csv"], "kim lou ned"),
+        (["Marks.XLSX", "fall/class/kim/a.py", "fall/class/lou/a.py", "fall/roster.csv"], "kim lou"),
+        ([*(f"class/{name}" for name in CLASS), "roster.csv"], "32 31"),
+        (["kim/a.py", "lou/data.csv"], "kim lou"),
+        (["kim/a.py", "lou.xlsx", "ned/a.py"], "kim lou.xlsx ned"),
+        (["Kim_7_assignsubmission_file/a.py", "Lou_8_assignsubmission_file_a.csv"], "7 8"),
+    ],
+)
+def test_a_roster_beside_the_classs_folder_is_ignored_but_a_students_spreadsheet_is_not(names, ids):
+    assert list_ids(names) == ids.split()
+
+
+def test_a_roster_beside_the_classs_zip_is_one_of_the_other_files():
+    data = make_zip({"kim/a.py": CODE, "lou/a.py": CODE})
+
+    download = read_download([Entry(("class.zip",), lambda: io.BytesIO(data)), Entry(("roster.csv",), io.BytesIO)])
+
+    assert [row.student.id for row in download.submissions] == ["kim", "lou"]
+    assert download.other_files == {"roster.csv": ""}
+
+
+def test_a_row_knows_that_its_student_has_an_unreadable_zip_without_a_row():
+    data = make_zip({"kim/a.py": CODE, "kim/final.zip": "PK", "lou/a.py": CODE, "lou/notes.pdf": ""})
+
+    download = read_download([Entry(("class.zip",), lambda: io.BytesIO(data))])
+
+    assert [row.has_unreadable_zip for row in download.submissions] == [True, False]
+
+
 def test_a_test_file_belongs_to_the_student_of_the_file_that_it_is_named_after():
     names = ["ada/checkout.py", "ada/other.py", "ada/test_bo.py", "ada/test_checkout.py"]
 
@@ -375,12 +407,12 @@ def test_a_bad_zip_beside_a_students_python_file_is_one_of_the_other_files():
 
 
 def test_a_bad_zip_keeps_its_row_when_the_python_file_is_in_another_folder():
-    files = {"hw/ada/src/checkout.py": CODE, "hw/ada/old.zip": "PK", "hw/bola/work.zip": "PK", "roster.csv": ""}
+    files = {"hw/ada/src/checkout.py": CODE, "hw/ada/old.zip": "PK", "hw/bola/work.zip": "PK", "rubric.pdf": ""}
 
     assert read_zip(make_zip(files)) == {
         "hw/ada/src/checkout.py": CODE,
         "hw/bola/work.zip": "the zip is damaged",
-        "roster.csv": SKIPPED,
+        "rubric.pdf": SKIPPED,
     }
 
 

@@ -1,17 +1,20 @@
 """Decide what gets a row: every Python file, and every student who handed in none.
 
 Each file, folder or zip at the top of the download is one student's. A folder or a zip that holds everything else
-doesn't count as the top. An LMS names each item after its student, so its names count at any depth.
+doesn't count as the top, even with a roster beside it. An LMS names each item after its student, so its names count
+at any depth.
 """
 
 import posixpath
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import PurePosixPath
 
 from webapp.homework.entries import Entry, UnreadableFile, is_zip, leave_out_tools, unpack
 from webapp.homework.lms_names import MOODLE, NamedItem, Parts, Student, find_named_items, list_stray_files
+
+ROSTER_SUFFIXES = (".csv", ".xlsx")
 
 
 @dataclass(frozen=True)
@@ -24,6 +27,8 @@ class Submission:
     problem: str = ""
     instead: tuple[str, ...] = ()
     """The names of the files of a student who handed in no Python file."""
+    has_unreadable_zip: bool = field(default=False, compare=False)
+    """Whether the student also has an unreadable zip, which has no row."""
 
 
 @dataclass(frozen=True)
@@ -49,15 +54,23 @@ def read_download(given: Sequence[Entry]) -> Download:
     download = Download([], {})
     wrappers = list(_list_wrappers(entries))
     named = find_named_items(entries, wrappers)
+    if rosters := _list_rosters(entries, named):
+        download.other_files.update((name(parts), "") for parts in rosters)
+        entries = [entry for entry in entries if entry.parts not in rosters]
+        wrappers = list(_list_wrappers(entries))
+        named = find_named_items(entries, wrappers)
     stray_files = list_stray_files(entries, named)
     download.other_files.update((name(entry.parts), "") for entry in entries if entry.parts in stray_files)
     entries = [entry for entry in entries if entry.parts not in stray_files]
     for student, first_item, work in _group_by_student(entries, named, wrappers):
         if rows := _choose_rows(work):
-            for file in rows:
-                download.submissions.append(Submission(name(file.parts), student, file.source, file.problem))
             with_row = {file.parts for file in rows}
-            others = (file for file in work if file.open and file.parts not in with_row)
+            others = [file for file in work if file.open and file.parts not in with_row]
+            has_zip = any(file.problem for file in others)
+            download.submissions.extend(
+                Submission(name(file.parts), student, file.source, file.problem, has_unreadable_zip=has_zip)
+                for file in rows
+            )
             download.other_files.update((name(file.parts), file.problem) for file in others)
         else:
             instead = tuple(posixpath.basename(entry.parts[-1]) for entry in work if entry.open)
@@ -106,10 +119,22 @@ def _is_a_class(items: Sequence[NamedItem]) -> bool:
     return len({item.student for item in items}) > 1 or items[0].pattern is MOODLE
 
 
-def _list_wrappers(entries: Sequence[Entry]) -> Iterator[Parts]:
-    """Yield the folders and zips that are around everything else, from the outside in."""
+def _list_rosters(entries: Sequence[Entry], named: Container[Parts]) -> list[Parts]:
+    """Return the spreadsheets that no LMS named, and that are beside a folder or a zip which holds everything else."""
+    files = (entry.parts for entry in entries if entry.open and entry.source is None and entry.parts not in named)
+    sheets = [parts for parts in files if parts[-1].lower().endswith(ROSTER_SUFFIXES)]
+    depth = len(list(_list_wrappers(entries, ignored=set(sheets))))
+    return [parts for parts in sheets if len(parts) <= depth]
+
+
+def _list_wrappers(entries: Sequence[Entry], ignored: Container[Parts] = ()) -> Iterator[Parts]:
+    """Yield the folders and zips that are around everything but `ignored` files beside them, from the outside in."""
     paths = [entry.parts for entry in entries]
     depth = 1
-    while len({path[:depth] for path in paths}) == 1 and (paths := [path for path in paths if len(path) > depth]):
-        yield paths[0][:depth]
+    while True:
+        items = {path[:depth] for path in paths if path[:depth] not in ignored}
+        paths = [path for path in paths if len(path) > depth]
+        if len(items) != 1 or not paths:
+            return
+        yield items.pop()
         depth += 1
