@@ -21,7 +21,7 @@ from lessons.catalog import excerpts
 from tests.homework_files import make_zip
 from webapp import cli
 from webapp.cli import grading, homework
-from webapp.homework.grades import Grade, finish_grade
+from webapp.homework.grades import Grade, finish_grade, write_csv
 
 
 def version(name):
@@ -241,6 +241,12 @@ def test_a_check_can_report_only_a_status_a_count_and_text():
     assert finish_grade(start, [json.dumps(["failed", 1, "a\nb", "c" * 10**5])], "", [1, 2, 3]) == Grade(
         "ada.py", "failed", 1, "Round 2: a b", "starter of round 1", "c" * 1_999 + "…"
     )
+
+
+def test_an_unchecked_row_has_no_count_that_could_pass_for_a_mark():
+    rows = csv.DictReader(io.StringIO(write_csv([Grade("a.py"), Grade("b.py", "failed")]).decode("utf-8-sig")))
+
+    assert [row["rounds_passed"] for row in rows] == ["", "0"]
 
 
 def test_the_command_points_graders_to_the_page(capsys):

@@ -3,13 +3,15 @@
 import json
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
-from dataclasses import astuple, dataclass, fields, replace
+from dataclasses import asdict, dataclass, fields, replace
 
 from lessons.simulation.narration import join_names
 from webapp.homework.submissions import Submission
 from webapp.util.spreadsheet import to_csv
 
 MAX_TEXT_CHARS = 2_000
+UNREADABLE = "The file can't be read"
+"""How such a file's headline starts. A check can't forge it, because its headline starts with the round."""
 NOT_A_CHECKOUT = "Download checkout.py from Build it, and hand in that file."
 
 
@@ -37,7 +39,7 @@ def start_grade(submission: Submission) -> Grade:
     if submission.source is not None:
         return grade
     if submission.problem:
-        headline = f"The file can't be read: {submission.problem}."
+        headline = f"{UNREADABLE}: {submission.problem}."
         return replace(grade, status="error", headline=headline, feedback=f"{headline} {NOT_A_CHECKOUT}")
     headline = _describe_skipped(submission.instead)
     return replace(grade, status="skipped", headline=headline, feedback=f"{headline} {NOT_A_CHECKOUT}")
@@ -67,7 +69,14 @@ def finish_grade(grade: Grade, results: Iterable[str | bytes], ending: str, roun
 
 def write_csv(grades: Iterable[Grade]) -> bytes:
     """Return a header and the rows, for a spreadsheet."""
-    return to_csv([[field.name for field in fields(Grade)], *map(astuple, grades)])
+    return to_csv([[field.name for field in fields(Grade)], *map(_list_cells, grades)])
+
+
+def _list_cells(grade: Grade) -> list[str | int]:
+    cells = asdict(grade)
+    if grade.status == "unchecked":
+        cells["rounds_passed"] = ""  # A 0 would pass for a mark.
+    return list(cells.values())
 
 
 def _describe_skipped(names: Sequence[str]) -> str:
