@@ -87,6 +87,69 @@ def test_a_download_gets_the_commands_csv_and_a_row_opens_its_replay(open_page, 
     assert page.evaluate("Object.keys(localStorage)") == []
 
 
+def fill_column(page, title):
+    page.get_by_label("Column to fill").select_option(label=title)
+
+
+def download_gradebook(page):
+    with page.expect_download() as download:
+        page.get_by_role("button", name="Download the filled gradebook").click()
+    return download.value.suggested_filename, download.value.path().read_bytes()
+
+
+def test_an_export_gets_its_marks_and_follows_the_rounds_that_are_set(open_page, violations, tmp_path):
+    files = {
+        "obiada_31_4207_checkout.py": read_version("with_outbox") + "\nMINE = 1\n",
+        "ojobola_32_4208_report.pdf": "",
+        "ezechi_33_4209_checkout.py": read_version("idempotent"),
+    }
+    export = (
+        "Student;ID;Section;Quiz (70);Build it (71)\r\n;;;Manual Posting;\r\n    Points Possible;;;1,00;2,00\r\n"
+        "Obi, Adá;31;A;;\r\n<b>Ojo</b>, Bola;32;A;EX;\r\nEze, Chi;33;A;;\r\n"
+    )
+    (tmp_path / "class.zip").write_bytes(make_zip(files))
+    (tmp_path / "marks.csv").write_bytes(export.encode("utf-16"))
+    page = open_page(URL)
+    methods = []
+    page.on("request", lambda request: methods.append(request.method))
+    page.evaluate(DROP, {"marks.csv": export})
+    expect(page.locator("#problem")).to_contain_text("once the students' files are graded")
+    page.get_by_label("Rounds set: 1 to").select_option("2")
+    page.set_input_files("#files", tmp_path / "class.zip")
+    wait_until_graded(page)
+
+    page.evaluate(DROP, {"roster.csv": "name,email\nAda,ada@example.com\n"})
+    expect(page.locator("#gradebook-problem")).to_contain_text("roster.csv can't be filled")
+    with page.expect_file_chooser() as chooser:
+        page.get_by_role("button", name="Choose the export").click()
+    chooser.value.set_files(tmp_path / "marks.csv")
+    expect(page.get_by_label("Column to fill")).to_be_focused()
+    expect(page.get_by_label("Column to fill")).to_have_value("")
+    fill_column(page, "Build it (71)")
+
+    expect(page.locator("#gradebook-summary")).to_contain_text("1 student gets a mark, and 2 are left for you")
+    expect(page.locator("#gradebook-marks").get_by_role("row").last).to_have_text("obiada (31)Obi, Adá2")
+    expect(page.locator("#gradebook-left").locator("tbody tr")).to_contain_text(
+        ["the same as our solution to round 1", "<b>Ojo</b>, Bola"]
+    )
+    assert violations(page) == []
+    assert download_gradebook(page) == ("marks-filled.csv", export.replace("31;A;;", "31;A;;2").encode("utf-16"))
+
+    page.get_by_label("Rounds set: 1 to").select_option("1")
+    wait_until_graded(page)
+    expect(page.locator("#gradebook-problem")).to_contain_text("has a maximum of 2,00")
+    expect(page.get_by_role("button", name="Download the filled gradebook")).to_be_hidden()
+    fill_column(page, "Quiz (70)")
+    assert download_gradebook(page)[1] == export.replace("31;A;;", "31;A;1;").encode("utf-16")
+    assert set(methods) <= {"GET"}
+    assert "Adá" not in page.evaluate("JSON.stringify([sessionStorage, localStorage])")
+
+    page.on("dialog", lambda dialog: dialog.accept())
+    page.get_by_role("button", name="Clear").click()
+    expect(page.locator("#gradebook")).to_be_hidden()
+    expect(page.locator("#gradebook")).not_to_contain_text("Adá")
+
+
 def test_grading_can_be_stopped_and_a_file_that_hangs_or_crashes_gets_its_row(open_page):
     page = open_page(URL, errors=("yodide", "exit"))
     files = {"a.py": NAIVE, "hangs.py": "sum(iter(int, 1))\n", "quits.py": "import os\nos._exit(1)\n"}

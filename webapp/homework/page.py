@@ -1,5 +1,6 @@
 """What static/js/grading/clerk.js calls, in a sandbox that runs no student's code. Each function returns JSON."""
 
+import base64
 import io
 import json
 from collections.abc import Callable, Sequence
@@ -8,7 +9,7 @@ from functools import partial
 from typing import IO, Any
 
 from lessons.build_it.published import describe_published
-from webapp.homework import grades
+from webapp.homework import gradebook, grades
 from webapp.homework.entries import (
     MAX_SOURCE_BYTES,
     Entry,
@@ -18,6 +19,8 @@ from webapp.homework.entries import (
     is_zip,
     leave_out_tools,
 )
+from webapp.homework.exports import read_export
+from webapp.homework.sheets import UnreadableSheet
 from webapp.homework.submissions import read_download
 
 
@@ -39,7 +42,7 @@ def choose_files(items_json: str) -> str:
 def list_rows(items_json: str, contents: Sequence[Any]) -> str:
     """Take the same items, and a Uint8Array of what was read from each. Return `rows` and `otherFiles`, or `problem`.
 
-    A row has its `source`, if any, and its `grade` so far, which doesn't have `published` yet.
+    A row has its `source`, if any, `hasUnreadableZip`, and its `grade` so far, which doesn't have `published` yet.
     """
     entries = []
     for (path, size), content in zip(json.loads(items_json), contents, strict=True):
@@ -51,7 +54,10 @@ def list_rows(items_json: str, contents: Sequence[Any]) -> str:
         download = read_download(entries)
     except UnreadableFile as error:
         return json.dumps({"problem": f"{entries[0].parts[0]} can't be read: {error}."})
-    rows = [{"source": item.source, "grade": asdict(grades.start_grade(item))} for item in download.submissions]
+    rows = [
+        {"source": item.source, "grade": asdict(grades.start_grade(item)), "hasUnreadableZip": item.has_unreadable_zip}
+        for item in download.submissions
+    ]
     other_files = [f"{name}: {problem}" if problem else name for name, problem in download.other_files.items()]
     return json.dumps({"rows": rows, "otherFiles": other_files})
 
@@ -70,6 +76,32 @@ def finish_grade(grade_json: str, result: str, ending: str, last_round: int) -> 
 def write_csv(grades_json: str) -> str:
     """Return the text of the CSV, with its byte order mark."""
     return json.dumps(grades.write_csv(grades.Grade(**fields) for fields in json.loads(grades_json)).decode())
+
+
+def list_columns(name: str, content: Any) -> str:
+    """Take an export's name and its Uint8Array. Return its `system` and the titles of its `columns`, or `problem`."""
+    try:
+        export = read_export(content.to_bytes())
+    except UnreadableSheet as error:
+        advice = "Download a fresh export, and use it without saving it in a spreadsheet."
+        return json.dumps({"problem": f"{name} can't be filled: {error}. {advice}"})
+    return json.dumps({"system": export.system, "columns": [column.title for column in export.columns]})
+
+
+def fill_gradebook(content: Any, choice: int, rows_json: str, last_round: int) -> str:
+    """Fill the column at index `choice` of `list_columns`. Return `outcomes` and the file as `base64`, or `problem`."""
+    export = read_export(content.to_bytes())
+    files = [
+        gradebook.GradedFile(
+            grades.Grade(**row["grade"]), row.get("wasInterrupted", False), row.get("hasUnreadableZip", False)
+        )
+        for row in json.loads(rows_json)
+    ]
+    try:
+        filled = gradebook.fill(export, export.columns[choice], files, last_round)
+    except gradebook.CannotFill as error:
+        return json.dumps({"problem": str(error)})
+    return json.dumps({"outcomes": list(map(vars, filled.outcomes)), "base64": base64.b64encode(filled.data).decode()})
 
 
 def _split(path: str) -> tuple[str, ...]:

@@ -1,14 +1,21 @@
 // @ts-check
-// The sandbox that unpacks a download, names the rows and writes the CSV. No student's code ever runs in it.
-// Its functions are in webapp/homework/page.py. It remembers nothing, so it can be replaced at any time.
+// The sandbox that unpacks a download, names the rows, writes the CSV and fills a gradebook. No student's code ever runs
+// in it. Its functions are in webapp/homework/page.py. It remembers nothing, so it can be replaced at any time.
 
 import { ask, startSandbox } from "./sandboxes.js";
 
 /** @import { Item } from "./chosen-files.js" */
-/** @import { Grade, Row } from "./saved-rows.js" */
+/** @import { Grade, Grading, Row } from "./saved-rows.js" */
+
+/**
+ * @typedef {{ name: string, content: Uint8Array, system: string, columns: string[] }} Export A gradebook's file.
+ * @typedef {{ student: string, id: string, gradebook_name: string, rounds: ?number, reason: string }} Outcome
+ *   See webapp/homework/gradebook.py.
+ */
 
 const TIME_LIMIT_MS = 60_000;
 const MAX_READ_MB = 1_000;
+const MAX_EXPORT_MB = 20;
 
 class ClerkError extends Error {}
 
@@ -47,7 +54,7 @@ const afterCrash = (recover) => (error) => {
 
 /**
  * Call again after a failure. A file that uses up the memory can take down every sandbox in its browser process.
- * @type {(name: string, ...args: (string | number)[]) => Promise<any>}
+ * @type {(name: string, ...args: (string | number | Uint8Array)[]) => Promise<any>}
  */
 const callWithRetry = (name, ...args) => call(name, args).catch(afterCrash(() => call(name, args)));
 
@@ -91,3 +98,27 @@ export async function finishGrade({ grade, source }, result, ending, lastRound) 
 
 /** @type {(grades: Grade[]) => Promise<string>} */
 export const writeCsv = (grades) => callWithRetry("write_csv", JSON.stringify(grades));
+
+/** @type {(file: File) => Promise<Export>} */
+export async function readExport(file) {
+  const { name, size } = file;
+  if (size > MAX_EXPORT_MB * 2 ** 20) throw new Error(`${name} can't be filled: it's larger than ${MAX_EXPORT_MB} MB.`);
+  const content = new Uint8Array(await readStart({ path: name, file }, size));
+  const result = await callWithRetry("list_columns", name, content);
+  if (result.problem) throw new Error(result.problem);
+  return { name, content, ...result };
+}
+
+/**
+ * Fill the export's column at index `choice` of its `columns`.
+ * @type {(gradebook: Export, choice: number, grading: Grading) => Promise<{ file: Blob, outcomes: Outcome[] }>}
+ */
+export async function fillExport({ content }, choice, { rows, lastRound }) {
+  const rowsJson = JSON.stringify(rows.map((row) => ({ ...row, source: "" })));
+  const result = await callWithRetry("fill_gradebook", content, choice, rowsJson, lastRound);
+  if (result.problem) throw new Error(result.problem);
+  const text = atob(result.base64);
+  const bytes = new Uint8Array(text.length).map((_, index) => text.charCodeAt(index));
+  // With a type, a browser may change the name's ending, and Blackboard's tab-separated file ends in ".xls".
+  return { file: new Blob([bytes], { type: "application/octet-stream" }), outcomes: result.outcomes };
+}

@@ -14,7 +14,7 @@ import { session } from "../lib/storage.js";
  * @property {string} student
  * @property {string} id
  *
- * @typedef {{ grade: Grade, source: ?string, wasInterrupted?: boolean }} Row
+ * @typedef {{ grade: Grade, source: ?string, wasInterrupted?: boolean, hasUnreadableZip?: boolean }} Row
  * @typedef {object} Grading
  * @property {Row[]} rows
  * @property {string[]} otherFiles

@@ -4,6 +4,7 @@
 import { checkRow } from "../grading/checking.js";
 import { listChosen, listDropped } from "../grading/chosen-files.js";
 import { listRows, startClerk, writeCsv } from "../grading/clerk.js";
+import { chooseExport, forgetColumn, forgetExport, isSpreadsheet, showGradebook } from "../grading/gradebook.js";
 import { summarizeMarks } from "../grading/marks.js";
 import { showFile } from "../grading/replay.js";
 import { loadGrading, replaceGrading, saveGrades } from "../grading/saved-rows.js";
@@ -49,6 +50,7 @@ function showState() {
   page.dataset.state = work?.state ?? (grading ? "idle" : "empty");
   byId("summary").textContent = summarize(rows);
   showBeatenRows(rows);
+  showGradebook(work ? null : grading);
   byId("stop").hidden = progress.hidden = !work;
   byId("resume").hidden = Boolean(work) || !rows.some(canBeChecked);
   byId("download").hidden = byId("clear").hidden = Boolean(work) || !grading;
@@ -107,6 +109,7 @@ async function grade(listing, options) {
     if (signal.aborted) return;
     if (!next.rows.length) throw new Error("There are no files to grade there. Choose a zip, a folder or .py files.");
     replaceGrading(next);
+    forgetColumn(); // These files may be for another assignment.
     showGrading(next);
     save();
   } catch (error) {
@@ -172,18 +175,38 @@ byId("download").addEventListener("click", () => download().catch(showProblem));
 byId("clear").addEventListener("click", () => {
   if (!confirm("Remove these grades from this page?")) return;
   replaceGrading(null);
+  forgetExport();
   showProblem(null);
   showGrading(null);
 });
 
 // Choosing files
 
+/**
+ * If the files are only a spreadsheet, take it as the gradebook's export, and return true.
+ * @param {FileList} files
+ */
+function takeExport(files) {
+  if (files.length !== 1 || !isSpreadsheet(files[0])) return false;
+  if (grading && !work) {
+    showProblem(null);
+    chooseExport(files[0]);
+  } else {
+    showProblem(
+      new Error(`${files[0].name} looks like a gradebook. Drop it here once the students' files are graded.`),
+    );
+  }
+  return true;
+}
+
 for (const id of ["files", "folder"]) {
   const input = /** @type {HTMLInputElement} */ (byId(id));
   byId(`choose-${id}`).addEventListener("click", () => input.click());
   input.addEventListener("change", () => {
     const items = listChosen(input.files);
+    const isExport = id === "files" && takeExport(input.files);
     input.value = ""; // Otherwise, choosing the same files again would fire no event.
+    if (isExport) return;
     const hasSubfolders = items.some(({ path }) => path.split("/").length > 2);
     grade(items, { lacksEmptyFolders: hasSubfolders });
   });
@@ -195,7 +218,7 @@ for (const type of /** @type {const} */ (["dragover", "dragleave", "drop"])) {
     if (!event.dataTransfer?.types.includes("Files")) return;
     event.preventDefault();
     page.toggleAttribute("data-dragging", type === "dragover");
-    if (type === "drop" && !openFile) grade(listDropped(event.dataTransfer));
+    if (type === "drop" && !openFile && !takeExport(event.dataTransfer.files)) grade(listDropped(event.dataTransfer));
   });
 }
 

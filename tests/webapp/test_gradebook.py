@@ -1,0 +1,257 @@
+"""Filling a gradebook's export. No student's file runs here."""
+
+import csv
+import io
+import random
+from collections import Counter
+
+import pytest
+
+from webapp.homework.exports import read_export
+from webapp.homework.gradebook import CannotFill, GradedFile, fill
+from webapp.homework.grades import Grade, start_grade, write_csv
+from webapp.homework.lms_names import Student
+from webapp.homework.sheets import UnreadableSheet
+from webapp.homework.submissions import Submission
+
+CANVAS = """\
+Student,ID,SIS User ID,Section,Notes,Midterm (70),Build it (71),Current Score (2026)
+,,,,,Manual Posting,,
+    Points Possible,,,,,50.00,3.00,(read only)
+"Obi, Ada",31,32,A,,44.50,,89.00
+"Ojo, Bola",32,31,A,=1+1,,,
+"""
+MOODLE = """\
+\ufeffIdentifier,"Full name",Username,Status,Grade,"Maximum grade","Last modified (grade)","Feedback comments"
+"Participant 31","Zoë O'Brien",zoe,Submitted,,3.00,-,
+"Participant 32","Bola Ojo",bola,Submitted,,3.00,-,
+"""
+BLACKBOARD = """\
+"Last Name"\t"First Name"\t"Username"\t"Total [Total Pts: up to 3 Score] |6"\t"Build it [Total Pts: 3 Score] |7"
+"Obi"\t"Ada"\t"aobi"\t""\t"Needs Grading"
+"Ojo"\t"Bola"\t"bojo"\t""\t"In Progress"
+"""
+
+
+def graded(rounds, id="31", student="ada", path="a.py", published="", **flags):
+    status = "passed" if rounds == 3 else "failed"
+    return GradedFile(Grade(path, status, rounds, published=published, student=student, id=id), **flags)
+
+
+def ungraded(**fields):
+    return GradedFile(start_grade(Submission("a.py", Student("ada", "31"), **fields)))
+
+
+def fill_last(text, *files, last_round=3, encoding="utf-8"):
+    """Fill the last column that is offered, and return the file's text and the outcomes."""
+    export = read_export(text.encode(encoding))
+    data, outcomes = fill(export, export.columns[-1], files, last_round)
+    return data.decode(encoding), outcomes
+
+
+@pytest.mark.parametrize(
+    ("text", "system", "titles"),
+    [
+        (CANVAS, "Canvas", ["Midterm (70)", "Build it (71)"]),
+        (MOODLE, "Moodle", ["Grade"]),
+        (BLACKBOARD, "Blackboard", ["Build it [Total Pts: 3 Score] |7"]),
+    ],
+)
+def test_only_assignments_are_offered(text, system, titles):
+    export = read_export(text.encode())
+
+    assert (export.system, [column.title for column in export.columns]) == (system, titles)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        CANVAS,
+        CANVAS.replace(",,,,,Manual Posting,,\n", ""),
+        "LastName,FirstName,ID,Section,Notes,Midterm (70),Build it (71),Total\nObi,Ada,31,A,,44.50,,89.00\n",
+    ],
+)
+def test_canvas_is_matched_on_its_id_whatever_rows_are_above_the_students(text):
+    filled, [outcome] = fill_last(text, graded(2))
+
+    assert filled == text.replace("44.50,,", "44.50,2,")
+    assert (outcome.student, outcome.gradebook_name) == ("ada", "Obi, Ada")
+
+
+def test_blackboard_is_matched_on_the_username_and_keeps_its_quotes_and_encoding():
+    filled, outcomes = fill_last(BLACKBOARD, graded(0, "AObi"), graded(3, "bojo"), encoding="utf-16")
+
+    assert filled == BLACKBOARD.replace("Needs Grading", "0")
+    assert [(item.gradebook_name, item.rounds, item.reason) for item in outcomes] == [
+        ("Obi, Ada", 0, ""),
+        ("Ojo, Bola", 3, 'The cell already has "In Progress".'),
+    ]
+
+
+GERMAN = "ID;Vollständiger Name;Status;Bewertung;Bestwertung\nTeilnehmer/in31;Ada Obi;Abgegeben;;3,00\n"
+ANONYMOUS = "Identifier,Status,Grade,Maximum grade\nParticipant 31,Submitted,,3.00\n"
+ANONYMOUS_GROUPS = "Identifier,Status,Group,Grade,Maximum grade\nParticipant 31,Submitted,Team B,,3.00\n"
+
+
+@pytest.mark.parametrize(
+    ("text", "folder", "is_filled"),
+    [
+        (MOODLE, "OBrien, Zoe\u0308", True),
+        (MOODLE, "Participant", True),
+        (MOODLE, "Zoë", False),
+        (MOODLE, "Team A", False),
+        (GERMAN, "Ada Obi", True),
+        (GERMAN, "Teilnehmerin", True),
+        (GERMAN, "Team A", False),
+        (ANONYMOUS, "Participant", True),
+        (ANONYMOUS, "Ada Obi", True),
+        (ANONYMOUS_GROUPS, "Team A", False),
+    ],
+)
+def test_a_moodle_groups_id_never_marks_the_student_who_has_the_same_id(text, folder, is_filled):
+    filled, [outcome] = fill_last(text, graded(2, student=folder))
+
+    assert (filled != text, not outcome.reason) == (is_filled, is_filled)
+
+
+UNCHECKED = ungraded(source="")
+UNREADABLE = ungraded(problem="it isn't UTF-8 text")
+STARTER = graded(2, published="starter of round 3")
+
+
+@pytest.mark.parametrize(
+    ("files", "rounds", "reason"),
+    [
+        ([graded(0)], 0, ""),
+        ([graded(1), graded(2, student="married"), ungraded()], 2, ""),
+        ([ungraded(instead=("essay.pdf",))], None, "only essay.pdf"),
+        ([UNREADABLE], None, "can't be read"),
+        ([graded(2), UNREADABLE], 2, "can't be read"),
+        ([graded(2, has_unreadable_zip=True)], 2, "can't be read"),
+        ([graded(2), UNCHECKED], 2, "hasn't been checked"),
+        ([graded(2), graded(1, was_stopped=True)], 2, "was stopped"),
+        ([graded(3), UNCHECKED, UNREADABLE, graded(1, was_stopped=True)], 3, ""),
+        ([STARTER], 2, "our starter of round 3"),
+        ([STARTER, graded(1)], 2, "our starter of round 3"),
+        ([STARTER, graded(2)], 2, ""),
+        ([graded(0, published="starter of round 1")], 0, ""),
+        ([graded(3, published="solution to round 3"), UNCHECKED], 3, "our solution to round 3"),
+        ([graded(3, path="Ada_31_assignsubmission_file/a.py")], 3, "from Moodle, but the export is from Canvas"),
+    ],
+)
+def test_a_mark_is_the_most_rounds_unless_there_is_doubt(files, rounds, reason):
+    for ordered in (files, files[::-1]):
+        filled, [outcome] = fill_last(CANVAS, *ordered)
+
+        assert filled == (CANVAS if reason else CANVAS.replace("44.50,,", f"44.50,{rounds},"))
+        assert (outcome.rounds, bool(outcome.reason)) == (rounds, bool(reason))
+        assert reason in outcome.reason
+
+
+def test_an_id_with_no_row_or_with_two_is_listed():
+    text = CANVAS + '"Eze, Chi",31,,A,,,,\n'
+
+    filled, outcomes = fill_last(text, graded(3), graded(1, "99"))
+
+    assert filled == text
+    assert [item.reason for item in outcomes] == [
+        "The export has several rows with this ID.",
+        "The export has no row with this ID.",
+    ]
+
+
+def test_if_nobody_matches_the_message_has_both_kinds_of_id():
+    with pytest.raises(CannotFill, match="The files have kim and lou, and the export has 31 and 32"):
+        fill_last(CANVAS, graded(3, "kim"), graded(3, "lou"))
+
+
+@pytest.mark.parametrize(
+    ("text", "maximum"),
+    [
+        (CANVAS.replace("3.00", "30.00"), "30.00"),
+        (CANVAS.replace("3.00", "3.50"), "3.50"),
+        (GERMAN.replace("3,00", "100,00"), "100,00"),
+        (BLACKBOARD.replace("Pts: 3 Score", "Pts: 10"), "10"),
+        (BLACKBOARD.replace("Pts: 3 Score", "Pts: 3 Percentage"), "100%"),
+    ],
+)
+def test_another_maximum_fills_nothing(text, maximum):
+    with pytest.raises(CannotFill, match=f"a maximum of {maximum}, but Rounds set gives at most 3"):
+        fill_last(text, graded(3))
+
+
+@pytest.mark.parametrize(
+    ("data", "cause"),
+    [
+        (GERMAN.encode("cp1252"), "UTF-8"),
+        (CANVAS.encode("utf-16-le"), "byte order mark"),
+        (b"PK\x03\x04\x14\x00", "isn't a CSV file"),
+        (b"\r\n", "empty"),
+        (write_csv([graded(3).grade]), "first row isn't the header"),
+        (f"Week 7,,,,,,,\n{MOODLE[1:]}".encode(), "first row isn't the header"),
+        (MOODLE.partition("\n")[2].encode(), "first row isn't the header"),
+        (CANVAS.replace('"Obi, Ada"', "Obi, Ada").encode(), "line 4 has more cells"),
+        (CANVAS.replace('Bola"', "Bola").encode(), "quotation mark is missing or out of place in the row on line 5"),
+        (CANVAS.partition('"')[0].encode(), "no students"),
+        (MOODLE.replace("3.00", '"Poor\nGood"').encode(), "may use a scale"),
+    ],
+)
+def test_a_file_that_is_not_a_whole_export_is_refused_with_the_cause(data, cause):
+    with pytest.raises(UnreadableSheet, match=cause):
+        read_export(data)
+
+
+def test_a_worksheet_can_hold_a_long_essay():
+    text = MOODLE.replace("-,\n", f"-,{'x' * 200_000}\n", 1)
+
+    assert fill_last(text, graded(1, "32", "Bola Ojo"))[0] == text.replace("bola,Submitted,", "bola,Submitted,1")
+
+
+CELLS = ["", "", " ", "Needs Grading", "EX", "N/A", "0", "2,50", "-1", "=A1", "007", 'a "b"', "x;\ty", "é\r\n😀\u2028"]
+LAYOUTS = {
+    "Canvas": (["Student", "ID", "Quiz (70)", "Build it (71)", "Notes"], lambda id, a, b, c: [a, id, a, b, c]),
+    "Blackboard": (
+        ["Last Name", "Username", "Quiz |6", "Build it |7", "Notes"],
+        lambda id, a, b, c: [a, id, a, b, c],
+    ),
+    "Moodle": (
+        ["Identifier", "Full name", "Status", "Grade", "Maximum grade", "Feedback"],
+        lambda id, a, b, c: [f"Participant {id}", "ada", a, b, "3.00", f"{c}."],
+    ),
+}
+
+
+def test_filling_changes_no_other_cell():
+    rng = random.Random(0)
+    seen = Counter()
+    for _ in range(300):
+        system = rng.choice(list(LAYOUTS))
+        header, make_row = LAYOUTS[system]
+        ids = [str(id) for id in rng.sample(range(1, 30), 8)]
+        rows = [make_row(id, *rng.choices(CELLS, k=3)) for id in ids]
+        marks = {id: rng.randrange(4) for id in [*rng.sample(ids, 5), "99"]}
+        expected = [list(row) for row in rows]
+        for id, row, wanted in zip(ids, rows, expected, strict=True):
+            if id in marks and row[3] in ("", " ", "Needs Grading"):
+                wanted[3] = str(marks[id])
+            while rng.random() < 0.8 and row[-1] == "":
+                row.pop()
+            seen[system, "kept" if wanted[3:4] == row[3:4] else "filled"] += id in marks
+            seen["too short"] += len(row) < 4 and id in marks
+        separator, encoding = rng.choice(",;\t"), rng.choice(["utf-8", "utf-8-sig", "utf-16"])
+        output = io.StringIO()
+        options = {
+            "quoting": rng.choice([csv.QUOTE_MINIMAL, csv.QUOTE_ALL]),
+            "lineterminator": rng.choice(["\n", "\r\n"]),
+        }
+        csv.writer(output, delimiter=separator, **options).writerows([header, *rows])
+        text = output.getvalue().removesuffix(rng.choice(["", options["lineterminator"]]))
+        export = read_export(text.encode(encoding))
+        [column] = [column for column in export.columns if column.position == 3]
+
+        data, _ = fill(export, column, [graded(rounds, id) for id, rounds in marks.items()], 3)
+
+        filled = csv.reader(io.StringIO(data.decode(encoding), newline=""), delimiter=separator)
+        assert [row + [""] * (len(header) - len(row)) for row in filled] == [header, *expected]
+        assert data[:3] == text.encode(encoding)[:3]
+    assert min(seen["too short"], *(seen[system, case] for system in LAYOUTS for case in ("kept", "filled"))) > 5
