@@ -115,13 +115,14 @@ def find_beside(plan_file: Path, path: str) -> Path | None:
 
 
 def _list_candidates(path: str, folder: str) -> Iterator[str]:
-    """Yield the files that a path can mean in a Markdown file in `folder`, which is relative to the deck's folder."""
-    if not path.startswith("/"):
-        yield posixpath.normpath(posixpath.join(folder, path))
-        return
+    """Yield the files that a path can mean in a Markdown file in `folder`, which is relative to the deck's folder.
+
+    The nearest folder comes first. reveal.js reads paths from its index.html, which may be above the Markdown file.
+    """
     for root in (PurePosixPath(folder), *PurePosixPath(folder).parents):
-        yield str(root / "public" / path[1:])
-        yield str(root / path[1:])
+        if path.startswith("/"):
+            yield str(root / "public" / path[1:])
+        yield posixpath.normpath(root / path.removeprefix("/"))
 
 
 def lay_out_zip(markdown_name: str, paths: list[str]) -> tuple[str, dict[str, str]]:

@@ -5,7 +5,7 @@ from webapp.classroom.library.editing import preview
 from webapp.classroom.limits import MAX_CHARACTERS
 from webapp.classroom.slides.dialects import DECK_MARKER, PLAN_MARKER, VERTICAL_SEPARATOR
 from webapp.classroom.slides.plan_lines import read_lines
-from webapp.classroom.slides.plan_syntax import read_outline
+from webapp.classroom.slides.plan_syntax import add_format, read_outline
 from webapp.http.urls import root
 
 MARKERS = {"dashes": DECK_MARKER, "headings": PLAN_MARKER}
@@ -22,6 +22,12 @@ def ask_what_starts_a_slide(text: str) -> str:
     else:
         doubt = 'would start a slide below "Note:", but it may be private'
     return f"Line {number} {doubt}. Do only dashes start slides in this file?"
+
+
+def keep_heading_slides(text: str) -> str:
+    """Return an uploaded deck whose headings go on starting slides once its author has typed a separator."""
+    formatted = add_format(text, root())
+    return formatted if len(formatted) <= MAX_CHARACTERS else text
 
 
 def require_answer(text: str, path: str) -> None:

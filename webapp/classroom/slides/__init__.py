@@ -1,6 +1,6 @@
 """Read the text of a plan or a deck as slides, with no Flask, run or database. Start with `plan_syntax`.
 
-Which tool wrote it  dialects
+Which tool wrote it  dialects, and quarto for what that tool hides
 What a line says     plan_lines, plan_markup, plan_directives, slide_settings, pause_tags, image_sizes
 Lines become blocks  reader/, plan_blocks, below_question, and plan_leaks for what would be shown by mistake
 Blocks become HTML   slide_html, slide_pauses, plan_notes

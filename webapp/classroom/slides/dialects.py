@@ -92,6 +92,10 @@ def detect(lines: list[Line], front_matter: Settings | None) -> tuple[Kind, Dial
     return Kind.PLAN, PLAN
 
 
+def is_marp_or_slidev(front_matter: Settings) -> bool:
+    return _find_tool(front_matter) in (MARP, SLIDEV)
+
+
 def _find_tool(front_matter: Settings) -> Dialect:
     values = front_matter.values
     if front_matter.is_on("marp") or MARP_NAMES & values.keys():

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from html import escape
 from itertools import accumulate
 
-from webapp.classroom.slides import image_sizes
+from webapp.classroom.slides import image_sizes, quarto
 from webapp.classroom.slides.pause_tags import PauseFinder, is_component
 from webapp.classroom.slides.plan_lines import Line
 from webapp.classroom.slides.slide_html import ATTRIBUTES, ELEMENTS, MATH, unescape
@@ -254,7 +254,7 @@ class MarkupReader:
 
     def _read_private_span(self, token: re.Match[str], number: int, markup: Markup) -> int:
         """Return the position after `[text]{.notes}` or `[text]{.hidden}`, or 0 for any other class."""
-        if not self._is_private_list(token["span_classes"]):
+        if not (self._is_private_list(token["span_classes"]) or quarto.is_withheld(token["span_classes"])):
             return 0
         end = BRACKET_ENDS.search(self._prose, token.end())
         self._hide(token, end, "]", number, markup, is_note=".notes" in _list_selectors(token["span_classes"]))

@@ -30,6 +30,7 @@ from webapp.classroom.slides.reader.cursor import Cursor
 from webapp.classroom.slides.slide_settings import Settings
 
 DEFINITION = re.compile(r" {0,3}(\[[^\][]{1,100}\]):\s*\S")  # Of a footnote or a link.
+LABEL = re.compile(r"\[[^\][]{1,100}\]")
 HEADINGS_FORMAT = "format: revealjs"  # With this setting, headings start slides even beside separators.
 DOUBTFUL_END = (
     "ends your notes, so the class sees the slide that it starts. If it belongs to the notes, "
@@ -86,7 +87,9 @@ def _build_outline(cursor: Cursor, kind: Kind, front_matter: Settings | None, st
     for block in blocks:
         block.keeps_line_breaks = dialect.keeps_line_breaks
         pauses.mark_bullets(block, dialect)
-    _share_definitions(blocks)
+    hidden = [block for block in cursor.blocks if block.is_hidden]
+    _share_definitions(hidden + blocks, hidden)  # A hidden slide keeps its images.
+    _share_definitions(blocks, blocks)
     left_out = cursor.left_out + [doubt for block in blocks for doubt in plan_leaks.check(block)]
     items = [block for block in blocks if block.is_slide]
     title = front_matter.values.get("title") if front_matter else ""
@@ -102,9 +105,8 @@ def _build_outline(cursor: Cursor, kind: Kind, front_matter: Settings | None, st
         left_out += [Omission(number, DOUBTFUL_END) for number in cursor.ends_of_notes]
     lines_with_mistakes = {number for block in blocks for number in block.mistakes}
     left_out = sorted({omission for omission in left_out if omission.line_number not in lines_with_mistakes})
-    hidden = [block for block in cursor.blocks if block.is_hidden]
     has_blank_slides = any(block.is_hidden or (block.has_text and not block.is_slide) for block in cursor.blocks)
-    has_blank_slides |= any(omission.message == plan_markup.STAYS_HIDDEN for omission in left_out)
+    has_blank_slides |= any(each.message in (plan_markup.STAYS_HIDDEN, separators.IN_CLOSED_NOTES) for each in left_out)
     return Outline(kind, opening, items, left_out, hidden, min(doubtful, default=0), has_blank_slides)
 
 
@@ -117,8 +119,25 @@ def split_blocks(text: str, root: str = "") -> tuple[Block, list[Block]]:
 def find_place_for_format(text: str) -> int:
     """Return the number of the line above which HEADINGS_FORMAT goes, or 0 if the text has no front matter."""
     lines = read_lines(text)
-    front_matter = slide_settings.read_front_matter(lines, int(lines[0].text.strip() == PLAN_MARKER))
+    front_matter = _read_front_matter(lines)
     return lines[front_matter.end - 1].number if front_matter else 0
+
+
+def add_format(text: str, root: str = "") -> str:
+    """Return a deck with HEADINGS_FORMAT if it `needs_format`, so that typing a separator can't merge its slides.
+
+    A Marp or Slidev deck stays as it is, because its own tool starts no slides at headings.
+    """
+    front_matter = _read_front_matter(read_lines(text))
+    if not front_matter or dialects.is_marp_or_slidev(front_matter) or not read_outline(text, root).needs_format:
+        return text
+    texts = text.split("\n")
+    texts.insert(find_place_for_format(text) - 1, dialects.indent_marker(HEADINGS_FORMAT, text))
+    return "\n".join(texts)
+
+
+def _read_front_matter(lines: list[Line]) -> Settings | None:
+    return slide_settings.read_front_matter(lines, int(lines[0].text.strip() == PLAN_MARKER))
 
 
 def _can_open(cursor: Cursor, items: list[Block], has_title: bool) -> bool:
@@ -144,19 +163,18 @@ def _may_be_reveal_deck(cursor: Cursor) -> bool:
     )
 
 
-def _share_definitions(blocks: list[Block]) -> None:
-    """Give each slide the footnotes that it cites, wherever they are defined. A deck also shares its links."""
-    definitions: dict[str, Line] = {}
-    cited_by_block = []
-    for block in blocks:
-        defined, cited = set(), set()
-        for line in (line for line in block.screen if not line.is_code and "[" in line.text):
-            if not (definition := DEFINITION.match(line.text)):
-                cited.update(re.findall(r"\[[^\][]{1,100}\]", without_code(line.text).lower()))
-            elif block.is_in_deck or definition[1].startswith("[^"):
-                defined.add(definition[1].lower())
-                definitions[definition[1].lower()] = line
-        cited_by_block.append(cited - defined)
-    for block, cited in zip(blocks, cited_by_block, strict=True):
-        for line in sorted(definitions[label] for label in cited & definitions.keys()):
+def _share_definitions(sources: list[Block], blocks: list[Block]) -> None:
+    """Give each block the footnotes that it cites, from any of the `sources`. A deck also shares its links."""
+    definitions = {label: line for source in sources for label, line in _find_definitions(source).items()}
+    for block in blocks if definitions else ():
+        texts = (line.text for line in block.screen if not (line.is_code or DEFINITION.match(line.text)))
+        cited = {label for text in texts if "[" in text for label in LABEL.findall(without_code(text).lower())}
+        labels = (cited - _find_definitions(block).keys()) & definitions.keys()
+        for line in sorted(definitions[label] for label in labels):
             block.screen += [Line(line.number, ""), Line(line.number, line.text[:1_000])]
+
+
+def _find_definitions(block: Block) -> dict[str, Line]:
+    """Return the lines with the definitions that a block shares, by their lowercase labels."""
+    matches = ((DEFINITION.match(line.text), line) for line in block.screen if not line.is_code)
+    return {each[1].lower(): line for each, line in matches if each and (block.is_in_deck or each[1].startswith("[^"))}

@@ -23,6 +23,7 @@ MARP_NAMES = {
 KNOWN_NAMES = HIDING_NAMES | MARP_NAMES | {"layout", "src", "image", "clicks", "level", "name", "template", "count"}
 TOOL_COMMENT = re.compile(r"\.(?:element|slide)\b|fit$|prettier-ignore|markdownlint-")
 DIVIDER_LIST = re.compile(r"headingDivider:((?:\s++- +\d)+)", re.IGNORECASE)
+PICTURE = re.compile(r"url\(|^[^#(]*[./]")
 CSS_URL = re.compile(r"""url\(["']?(.*?)["']?\)""")
 
 
@@ -51,6 +52,12 @@ class Settings:
 
     def is_on(self, name: str) -> bool:
         return self.values.get(name, "").lower() in ("true", "yes", "on", "1")
+
+    @property
+    def unshown_picture(self) -> str:
+        """The value of Marp's `backgroundImage` or Slidev's `background`, unless it's a color or a gradient."""
+        values = (self.values.get(name, "") for name in ("backgroundimage", "background"))
+        return next(filter(PICTURE.search, values), "")
 
     @property
     def image(self) -> str:

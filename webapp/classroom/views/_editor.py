@@ -13,7 +13,7 @@ from webapp.classroom import limits
 from webapp.classroom.access import auth
 from webapp.classroom.library import deck_files, plan_library, plan_owners
 from webapp.classroom.library.editing.preview import passes_the_end, render_preview
-from webapp.classroom.library.images import image_lookup, pdf_lookup
+from webapp.classroom.library.images import hidden_images, image_lookup, pdf_lookup
 from webapp.classroom.library.repository.saved_plans import SavedPlan, StalePlanError
 from webapp.classroom.plans import lesson_plans, poll_questions
 from webapp.classroom.plans.models import Plan
@@ -125,7 +125,7 @@ def save_or_show_editor(plan: SavedPlan) -> SavedPlan:
             abort(_not_saved(plan, 400, f"A plan can have at most {size} of images"))
         return plan_library.save(
             plan,
-            image_ids,
+            hidden_images.add_stored(image_ids, plan.text, *list_image_sources(plan.id)),
             is_new=request.form.get("version") == "0" or not plan.is_saved,
             is_edited=is_edited(plan.text),
             page_secret=request.form.get("page_secret", ""),

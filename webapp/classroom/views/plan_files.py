@@ -18,7 +18,7 @@ from webapp.classroom.access import auth
 from webapp.classroom.library import deck_files, disk_space, new_files, pdf_files, plan_library, plan_zips
 from webapp.classroom.library.deck_files import DeckFileError, ZipDeck
 from webapp.classroom.library.disk_space import DiskFullError
-from webapp.classroom.library.images import image_lookup, image_store, pdf_lookup
+from webapp.classroom.library.images import hidden_images, image_lookup, image_store, pdf_lookup
 from webapp.classroom.limits import MAX_DECK_BYTES, MAX_IMAGE_BYTES, MAX_TEXT_BYTES
 from webapp.classroom.pictures.models import FORMAT_NAMES, ConversionError, NotAnImageError
 from webapp.classroom.plans import lesson_plans
@@ -69,10 +69,10 @@ def upload() -> BaseResponse:
         text, image_ids = _read_upload(file, _read_file_name())
     except (DeckFileError, ConversionError) as error:
         _refuse_file(str(error))
-    text = _settle_slides(text)
+    text = new_files.keep_heading_slides(_settle_slides(text))
     refuse_abandoned_write()
     plan = plan_library.create_draft(text)
-    plan_library.save(plan, image_lookup.find_for_text(text) | image_ids, is_new=True)
+    plan_library.save(plan, hidden_images.add_stored(image_lookup.find_for_text(text) | image_ids, text), is_new=True)
     url = url_for("plans.edit", plan_id=plan.id)
     return respond(url, location=url)
 
@@ -147,7 +147,7 @@ def download_text(name: str) -> Response:
 def download(name: str) -> Response:
     """Send a plan as Markdown, or as a zip if it has images."""
     text = plan_library.read_text(name)
-    return _send_plan(text, image_lookup.find_for_text(text, name) if plan_library.is_private(name) else {})
+    return _send_plan(text, _find_all_images(text, name) if plan_library.is_private(name) else {})
 
 
 @bp.post("/<name>/download")
@@ -157,7 +157,7 @@ def download_draft(name: str) -> Response:
     allow_plan_text()
     validate_form("plan")
     text = _editor.read_text()
-    return _send_plan(text, image_lookup.find_for_text(text, *_editor.list_image_sources(name)))
+    return _send_plan(text, _find_all_images(text, *_editor.list_image_sources(name)))
 
 
 def _receive_file(max_bytes: int, *fields: str) -> IO[bytes]:
@@ -245,7 +245,7 @@ def _read_zip(file: IO[bytes]) -> tuple[str, dict[str, str]]:
         except ConversionError as error:
             raise DeckFileError(f'has "{params.truncate(name)}", which {error}') from None
     text = deck.read_markdown(name)
-    return text, image_lookup.store_from_zip(deck, name, text)
+    return text, hidden_images.add_from_zip(image_lookup.store_from_zip(deck, name, text), deck, name, text)
 
 
 def _choose_file(deck: ZipDeck) -> str:
@@ -294,6 +294,10 @@ def _explain(field: str, message: str, allowed: str, status: int, **data: object
     page = {"problems": [problem], "may_teach": auth.may_teach(), **data}
     details = {"problems": [problem.to_dict()], **data}
     return error_response(status, "Not uploaded yet", message, details, TEMPLATE, page)
+
+
+def _find_all_images(text: str, *plan_names: str) -> dict[str, str]:
+    return hidden_images.add_stored(image_lookup.find_for_text(text, *plan_names), text, *plan_names)
 
 
 def _send_plan(text: str, image_ids: Mapping[str, str]) -> Response:

@@ -89,3 +89,9 @@ def test_the_commands_say_what_they_left_out(tmp_path, capsys):
     start_server(path)
     output = capsys.readouterr().err
     assert output.count("Line 6 includes another file") == output.count("Line 10 has <video>") == 2
+
+
+def test_an_uploaded_deck_of_headings_gets_a_format(instructor):
+    url = upload(instructor, text="---\ntitle: Queues\n---\n## One\n## Two\n").json["location"]
+
+    assert instructor.get(f"{url}/plan.md").text == "---\ntitle: Queues\nformat: revealjs\n---\n## One\n## Two\n"

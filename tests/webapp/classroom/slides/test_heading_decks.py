@@ -7,7 +7,6 @@ from tests.webapp.classroom.slides.test_pauses import words
 from tests.webapp.classroom.slides.test_separators import titles
 from webapp.classroom.plans import lesson_plans
 from webapp.classroom.slides.dialects import DECK_MARKER
-from webapp.classroom.slides.reader.screen import CODE_CELL
 from webapp.classroom.slides.reader.settings import INCLUDES_FILE
 
 QUARTO = "---\ntitle: Queues\nformat:\n  revealjs:\n    incremental: true\n---\n\n"  # The next line is 8.
@@ -202,32 +201,11 @@ def test_a_directive_directly_between_two_headings_stays_with_the_first():
     assert [(item.title, item.minutes) for item in items] == [("A", 5), ("B", 1)]
 
 
-@pytest.mark.parametrize(("start", "divider"), [("# Queues\n", "## PRIVATE"), (QUARTO, "---"), (QUARTO, "--")])
-def test_a_slide_cant_start_inside_hidden_content(start, divider):
-    text = f"{start}## One\nA\n\n::: {{.content-hidden}}\n\n{divider}\n\nPRIVATE\n:::\n\nB"
-
-    assert ".content-hidden" in mistakes(text)[0]
-    assert words(text.replace(f"\n\n{divider}\n\n", "\n")) == ["A B"]
-
-
 @pytest.mark.parametrize("name", ["Notes", "{.content-hidden}"])
 @pytest.mark.parametrize("note", ["Note: Hi", "**Note:** Hi", "???", "^ Hi"])
 def test_the_end_of_another_private_block_ends_no_note_that_starts_in_it(name, note):
     assert words(f"{QUARTO}## One\nA\n\n::: {name}\n{note}\n:::\nPRIVATE") == ["A"]
     assert words(f"{QUARTO}## One\nA\n\n::: notes\n{note}\n:::\nB") == ["A B"]
-
-
-@pytest.mark.parametrize("cell", ["{r}\n#| include: false", "{r setup, echo=FALSE}", "{webr-r}", " {ojs}"])
-def test_the_preview_says_that_the_class_sees_a_cells_code(cell):
-    code = f"```{cell}\nkey = 1\n```"
-
-    assert listed(f"{QUARTO}## One\n{code}").get(9) == CODE_CELL
-    assert CODE_CELL not in listed(f"{QUARTO}## One\nA\n\n::: notes\n{code}\n:::").values()
-
-
-@pytest.mark.parametrize("language", ["python", "{.python}", "ts {all|2}", "{all|2}", "{mermaid}"])
-def test_other_code_is_not_listed_as_a_cell(language):
-    assert listed(f"{QUARTO}## One\n```{language}\nkey = 1\n```").get(9) != CODE_CELL
 
 
 @pytest.mark.parametrize("code", ["{{< include _intro.qmd >}}", "{{<include a.qmd>}}", "{{< embed plots.ipynb#fig >}}"])

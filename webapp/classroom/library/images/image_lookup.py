@@ -6,10 +6,11 @@ means the pictures of all its pages, as `pdf_files` describes.
 """
 
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from contextlib import closing, suppress
 from functools import partial
 from pathlib import Path
+from typing import NamedTuple
 
 from flask import current_app
 from werkzeug.exceptions import Conflict
@@ -23,41 +24,65 @@ from webapp.classroom.limits import MAX_CHARACTERS, MAX_DECK_BYTES, MAX_IMAGE_BY
 from webapp.classroom.pictures.models import ConversionError
 from webapp.classroom.slides.dialects import DECK_MARKER, PLAN_MARKER, indent_marker
 from webapp.classroom.slides.page_ranges import list_ranges
-from webapp.classroom.slides.plan_syntax import split_blocks
+from webapp.classroom.slides.plan_blocks import Block
+from webapp.classroom.slides.plan_syntax import read_outline
 from webapp.db import DatabaseUnavailable
 from webapp.db.extension import get_database
 from webapp.util.cache import cached
 
 PASTED_PATH = re.compile(rf"images/([0-9a-f]{{{image_store.ID_LENGTH}}})\.\w+")
+IMAGE_START = re.compile(r"!\[|<img ")  # A plan can have any number of hidden slides, so few are rendered.
 DRAFT_PDF_PATH = re.compile(r".+-[0-9a-f]{12}\.pdf")
+
+
+class _Sources(NamedTuple):
+    paths: frozenset[str]
+    hidden_paths: frozenset[str]
+    pdfs: frozenset[str]
 
 
 def list_paths(text: str) -> frozenset[str]:
     """Return the paths of the images in a plan's slides and notes, and of its PDFs."""
-    return _read_sources(text)[0]
+    return _read_sources(text).paths
+
+
+def list_hidden_paths(text: str) -> frozenset[str]:
+    """Return the paths that only a plan's hidden slides have. See `hidden_images`."""
+    return _read_sources(text).hidden_paths
 
 
 def list_pdf_sources(text: str) -> frozenset[str]:
     """Return the PDFs in a plan's ranges, as their paths are written."""
-    return _read_sources(text)[1] if ".pdf" in text.lower() else frozenset()
+    return _read_sources(text).pdfs if ".pdf" in text.lower() else frozenset()
+
+
+def list_readings(text: str) -> set[str]:
+    """Return a plan with and without DECK_MARKER, which its author can add or remove later."""
+    unmarked = text.replace(DECK_MARKER, "", 1).replace(PLAN_MARKER, "", 1)
+    return {text, unmarked, f"{indent_marker(DECK_MARKER, unmarked)}\n{unmarked}"}
 
 
 @cached(20)
-def _read_sources(text: str) -> tuple[frozenset[str], frozenset[str]]:
-    opening, blocks = split_blocks(text[:MAX_CHARACTERS])
-    pdfs = frozenset(pages.source for pages in list_ranges((opening, *blocks)))
-    sources = pdfs.union(image.source for block in (opening, *blocks) for image in block.images)
-    return frozenset(path for source in sources if (path := deck_files.normalize_path(source))), pdfs
+def _read_sources(text: str) -> _Sources:
+    outline = read_outline(text[:MAX_CHARACTERS])
+    blocks = [outline.opening, *outline.blocks]
+    paths = _list_block_paths(blocks)
+    hidden = [
+        block for block in outline.hidden if IMAGE_START.search(block.heading + block.screen_text + block.notes_text)
+    ]
+    return _Sources(paths, _list_block_paths(hidden) - paths, frozenset(pages.source for pages in list_ranges(blocks)))
+
+
+def _list_block_paths(blocks: Sequence[Block]) -> frozenset[str]:
+    sources = {pages.source for pages in list_ranges(blocks)} | {
+        image.source for each in blocks for image in each.images
+    }
+    return frozenset(path for source in sources if (path := deck_files.normalize_path(source)))
 
 
 def store_from_zip(deck: ZipDeck, markdown_name: str, text: str) -> dict[str, str]:
-    """Store the images that a zip's plan uses, and return their IDs by path. Raises DeckFileError, DiskFullError.
-
-    That includes those that it would show with or without DECK_MARKER, which its author can add or remove later.
-    """
-    unmarked = text.replace(DECK_MARKER, "", 1).replace(PLAN_MARKER, "", 1)
-    readings = {text, unmarked, f"{indent_marker(DECK_MARKER, unmarked)}\n{unmarked}"}
-    paths = {path for reading in readings for path in list_paths(reading)}
+    """Store the images that a zip's plan uses, and return their IDs by path. Raises DeckFileError, DiskFullError."""
+    paths = {path for reading in list_readings(text) for path in list_paths(reading)}
     find_entry = partial(deck.find, markdown_name)
     files = pdf_files.list_files(sorted(paths), find_entry)
     entries = {path: entry for path in files if (entry := find_entry(path))}
@@ -150,5 +175,5 @@ def _find_on_disk(plan_file: Path, paths: Collection[str]) -> dict[str, str]:
         text = plan_library.read_file_plan()
     except Conflict:  # A copy must still be saved.
         return {}
-    wanted = list_paths(text).intersection({*paths, *map(pdf_files.find_file_path, paths)})
+    wanted = (list_paths(text) | list_hidden_paths(text)).intersection({*paths, *map(pdf_files.find_file_path, paths)})
     return images_on_disk.store_beside(plan_file, wanted)

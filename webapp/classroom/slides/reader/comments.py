@@ -24,6 +24,8 @@ def add(cursor: Cursor, number: int, text: str, is_alone: bool) -> None:
     """Read the inside of a comment that starts at a line."""
     if tool_settings := slide_settings.read_comment(text):
         settings.use_comment(cursor, number, text, tool_settings)
+    elif cursor.is_only_a_note:
+        notes.add_text(cursor, number, text)
     elif cursor.dialect.is_deck:
         _add_to_deck(cursor, number, text, is_alone)
     else:

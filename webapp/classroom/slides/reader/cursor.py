@@ -7,9 +7,9 @@ from webapp.classroom.slides.dialects import Dialect
 from webapp.classroom.slides.plan_blocks import Block, OwnQuestion
 from webapp.classroom.slides.plan_lines import Line, Omission, find_colon_blocks
 from webapp.classroom.slides.plan_markup import MarkupReader
+from webapp.classroom.slides.quarto import Options
 
 IN_HIDDEN_SLIDE = "is part of a hidden slide, which stays hidden"
-IN_HIDDEN_CONTENT = 'starts a slide inside a ".content-hidden" block, which would show. End the block above it'
 
 
 class Notes(Enum):
@@ -37,9 +37,12 @@ class Cursor:
         self.notes: Notes | None = None
         self.colon_blocks = find_colon_blocks(lines)
         self.colons_end = 0  # The index of the last line of the outermost ":::" block that has started.
-        self.hidden_end = 0  # The index of the last line of the latest ".content-hidden" block.
+        self.notes_end = 0  # The index of the last line of the outermost ":::" block of notes that has started.
         self.fence_depth = 0  # The number of ":::" blocks that are open in fenced notes, including their own.
         self.is_plain_fence = False  # Whether fenced notes began with just "::: notes".
+        self.is_conditional = False  # Whether the notes began with ".content-hidden" or ".content-visible".
+        self.has_withheld = False  # Whether this block's notes have a cell or conditional content.
+        self.cell_options: Options = {}  # From the front matter.
         self.has_comment = False  # Whether `markup` has found one in this block.
         self.is_pausing = False  # Whether a pause is waiting for the next text on the screen.
         self.fragment_end = 0  # The number of lines on the screen at this block's last fragment comment.
@@ -59,16 +62,24 @@ class Cursor:
         """Whether the line that is being read is inside a ":::" block that is closed later."""
         return self.next <= self.colons_end
 
+    @property
+    def is_in_closed_notes(self) -> bool:
+        """Whether the line that is being read is inside a ":::" block of notes, which only its last line can end."""
+        return bool(self.notes) and self.next <= self.notes_end
+
+    @property
+    def is_only_a_note(self) -> bool:
+        """Whether a directive or a question here may be part of a slide that is in the notes, and so has no effect."""
+        return self.is_in_closed_notes or (bool(self.notes) and self.is_conditional)
+
     def start_block(self, line_number: int, is_hidden: bool) -> None:
         """Start the next slide. The headings of a hidden slide start hidden blocks, up to the next dashes."""
         self.slide_count += self.block.is_slide and not self.block.is_hidden
         self.blocks.append(Block(line_number, is_in_deck=self.dialect.is_deck, is_hidden=is_hidden))
         self.question = self.notes = None
-        self.has_comment = self.is_pausing = False
+        self.has_comment = self.is_pausing = self.has_withheld = False
         self.fragment_end = 0
         self.markup.start_slide()
-        if self.next <= self.hidden_end:
-            self.block.mistakes[line_number] = IN_HIDDEN_CONTENT
         if is_hidden:
             self.left_out.append(Omission(line_number, IN_HIDDEN_SLIDE))
 

@@ -2,13 +2,15 @@
 
 import re
 
+from webapp.classroom.slides import quarto
 from webapp.classroom.slides.plan_lines import CLOSING_COLONS, Line
 from webapp.classroom.slides.plan_notes import DECORATED_NOTES, NOTES
 from webapp.classroom.slides.reader.cursor import Cursor, Notes
 
 # As in Pandoc and Quarto, up to a line of colons. The class may be among other attributes.
 FENCED_NOTES = re.compile(
-    r"\s*+:{3,}+\s*+(?:\{?\.?|\{[^{}]{0,200}\.)(?:notes|(?P<hidden>content-hidden))(?:\}|\s[^{}]{0,200}+\})?[\s:]*+",
+    r"\s*+:{3,}+\s*+(?:\{?\.?|\{[^{}]{0,200}\.)(?:notes|(?P<conditional>content-(?:hidden|visible)))"
+    r"(?:\}|\s[^{}]{0,200}+\})?[\s:]*+(?(conditional)(?:<!--(?:(?!-->).)*+-->)?)",
     re.IGNORECASE,
 )
 PLAIN_FENCE = re.compile(r"\s*:{3,}\s*\{?\.?notes\}?")
@@ -19,6 +21,8 @@ READ_AS = 'is read as "{}", so only you see it and the text below it'
 def take_note(cursor: Cursor, line: Line) -> bool:
     """Read a line that starts the notes or is in them."""
     text = line.text.rstrip()
+    if opens_block := opens_block_of_notes(text):
+        cursor.notes_end = max(cursor.notes_end, cursor.colon_blocks.get(cursor.next - 1, 0))
     if cursor.notes is Notes.FENCED and _closes_notes(cursor):
         cursor.notes = None
     elif cursor.notes:
@@ -36,15 +40,21 @@ def take_note(cursor: Cursor, line: Line) -> bool:
         _start(cursor, Notes.REMARK, line.number, text.lstrip(" \t?"))
         if text.strip() != "???":
             cursor.report(line.number, READ_AS.format("???"))
-    elif fence := FENCED_NOTES.fullmatch(text):
+    elif opens_block:
         _start(cursor, Notes.FENCED, line.number, "")
         cursor.is_plain_fence = bool(PLAIN_FENCE.fullmatch(text))
-        if fence["hidden"]:
-            cursor.hidden_end = cursor.colon_blocks.get(cursor.next - 1, 0)
+        if quarto.is_withheld(text):
+            cursor.is_conditional = cursor.has_withheld = cursor.block.has_text = True
             cursor.report(line.number, 'is read as "::: notes", so only you see its block')
     else:
         return False
     return True
+
+
+def opens_block_of_notes(text: str) -> bool:
+    """Return whether a line starts a ":::" block that only the instructor sees."""
+    fence = FENCED_NOTES.fullmatch(text)
+    return fence is not None and (not fence["conditional"] or ".notes" in text or quarto.is_withheld(text))
 
 
 def add_text(cursor: Cursor, number: int, text: str) -> None:
@@ -58,7 +68,9 @@ def _closes_notes(cursor: Cursor) -> bool:
     typed = cursor.lines[cursor.next - 1].text.strip()  # With its classes, which tell an opening from a closing.
     if CLOSING_COLONS.fullmatch(typed):
         cursor.fence_depth -= 1
-    elif typed.startswith(":::") and (cursor.is_in_colons or not FENCED_NOTES.fullmatch(typed)):
+    elif typed.startswith(":::") and (
+        cursor.is_in_colons or not opens_block_of_notes(typed) or quarto.is_withheld(typed)
+    ):
         cursor.fence_depth += 1  # Notes that are never closed end with the next notes.
     return not cursor.fence_depth
 
@@ -70,6 +82,7 @@ def _starts_notes(text: str) -> bool:
 def _start(cursor: Cursor, kind: Notes, number: int, text: str) -> None:
     cursor.notes = kind
     cursor.fence_depth = 1
+    cursor.is_conditional = False
     cursor.block.notes.append(Line(number, text))
 
 
@@ -80,5 +93,6 @@ def _continue(cursor: Cursor, line: Line) -> None:
         cursor.notes = Notes.PLAIN
     if cursor.notes is Notes.FENCED and not cursor.is_plain_fence and _starts_notes(line.text.rstrip()):
         cursor.notes = Notes.PLAIN  # Its author may count on this line, and not on the block, to keep the rest private.
-    if line.text.startswith("- [x]") and any(note.text.startswith("?") for note in notes[-20:]):
+    is_answer = line.text.startswith("- [x]") and any(note.text.startswith("?") for note in notes[-20:])
+    if is_answer and not cursor.is_only_a_note:
         cursor.block.mistakes[line.number] = 'is part of a question in the notes. Move the question above "Note:"'

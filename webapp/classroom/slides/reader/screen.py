@@ -8,9 +8,6 @@ from webapp.classroom.slides.reader.cursor import Cursor
 
 UNSPACED_HEADING = re.compile(r"^( {0,3}#{1,6})(?=[^\W\d])")
 HEADING_ATTRIBUTES = re.compile(r"\{\s*+(?:[#.][A-Za-z]|[\w-]++=)[^{}]*+\}\s*+$")  # As in {#id transition="fade"}.
-DIAGRAMS = {"mermaid": "Mermaid", "plantuml": "PlantUML", "puml": "PlantUML"}
-CELL_LANGUAGE = re.compile(r"\s*+\{[A-Za-z][\w-]*+[\s,}]")  # Quarto runs "{python}", and only shows "{.python}".
-CODE_CELL = 'has a cell that is shown as code, even with "echo: false" or "include: false". Delete it if it is private'
 INCLUDING_SHORTCODE = re.compile(r"\s*+\{\{<\s*+(?:include|embed)\s")
 LAYOUT_LINE = re.compile(r"\s*(?:::|::[\w-]+::|:{3,}.*|<<< .*)")  # Slidev's blocks and imports, and Pandoc's columns.
 PANDOC_PAUSE = re.compile(r"\.\s\.\s\.|:{3,}+\s*+(?:incremental|\{[^{}]*\.incremental(?![\w-])[^{}]{0,200}+\})[\s:]*+")
@@ -38,17 +35,3 @@ def add_text(cursor: Cursor, line: Line) -> None:
     if INCLUDING_SHORTCODE.match(line.text):
         cursor.report(line.number, settings.INCLUDES_FILE)
     cursor.show(line)
-
-
-def add_code(cursor: Cursor, line: Line) -> None:
-    """Add a line of fenced code to the screen, or to the notes that it's in."""
-    cursor.question = None
-    fence = None if cursor.notes else FENCE.fullmatch(line.text)
-    is_first = not cursor.lines[cursor.next - 2].is_code
-    cursor.append(line.with_pause() if cursor.markup.pause_finder.starts_code_part(line.text, is_first) else line)
-    for language, name in DIAGRAMS.items():
-        if fence and fence[2].lstrip(" {").startswith(language):
-            cursor.report(line.number, f"has a {name} diagram, which is shown as code")
-            return
-    if fence and CELL_LANGUAGE.match(fence[2]):
-        cursor.report(line.number, CODE_CELL)

@@ -19,6 +19,7 @@ UNDERLINE = re.compile(r"=+|-{4,}")  # Makes the line above it a heading. Exactl
 HEADING_IN_NOTES = (
     'starts no slide, because it is in your notes. Only notes in "::: notes" or a comment can end above it'
 )
+IN_CLOSED_NOTES = 'starts no slide, because it is inside a ":::" block of notes'
 RUN_BETWEEN_SLIDES = "could belong to the slide above it or to the one below. Put it directly below its own heading"
 TOO_MANY = f"starts no slide, because the deck would have over {MAX_SLIDES}. Outside notes, it is a pause"
 
@@ -92,7 +93,7 @@ def divide_at_heading(cursor: Cursor, line: Line) -> None:
         cursor.hidden_level = 0
         cursor.start_block(line.number, is_hidden=False)
         cursor.last_separated = len(cursor.blocks) - 1
-    elif divides and (block.screen or block.questions) and not cursor.markup.is_in_pause:
+    elif divides and _has_content(cursor) and not cursor.markup.is_in_pause:
         _divide(cursor, line)
     if hides and not cursor.block.is_hidden:
         cursor.hidden_level = level
@@ -102,6 +103,21 @@ def divide_at_heading(cursor: Cursor, line: Line) -> None:
             block.is_hidden = True  # The directive is this heading's.
         cursor.start_block(line.number, is_hidden=True)
         cursor.last_separated = len(cursor.blocks) - 1
+
+
+def _has_content(cursor: Cursor) -> bool:
+    """Return whether the current block is a slide. A hidden cell alone, such as a deck's setup, makes none."""
+    block = cursor.block
+    return bool(block.screen or block.questions or (block.directive_line_number and cursor.has_withheld))
+
+
+def report_in_closed_notes(cursor: Cursor, line: Line) -> None:
+    """List a line that would start a slide anywhere else, in case its block was meant to end above it."""
+    text = line.text.rstrip()
+    dialect = cursor.dialect
+    divides = dialect.divides_at_headings or cursor.divider_levels or not dialect.is_deck
+    if dialect.separator.fullmatch(text) or (divides and is_slide_heading(text)):
+        cursor.report(line.number, IN_CLOSED_NOTES)
 
 
 def divide_at_directive(cursor: Cursor, line_number: int, has_run: bool) -> None:

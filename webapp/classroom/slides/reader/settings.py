@@ -11,6 +11,7 @@ from webapp.classroom.slides.slide_settings import Settings
 
 SKIPPED = "has another tool's settings, which are skipped"
 INCLUDES_FILE = "includes another file, which is left out"
+UNSHOWN_PICTURE = 'has a background picture, which is left out. To show it, write "![](path)" on the slide instead'
 
 
 def read(cursor: Cursor) -> None:
@@ -34,6 +35,8 @@ def use(cursor: Cursor, settings: Settings) -> None:
         _hide_slide(cursor, number)
     cursor.divider_levels = settings.divider_levels or cursor.divider_levels
     cursor.report(number, INCLUDES_FILE if "src" in settings.values else SKIPPED)
+    if picture := settings.unshown_picture:
+        cursor.report(next(line.number for line in lines if picture in line.text), UNSHOWN_PICTURE)
     if settings.image:
         number = next(line.number for line in lines if settings.image in line.text)
         _add_image(cursor.block, number, settings.image)
@@ -56,7 +59,7 @@ def use_comment(cursor: Cursor, number: int, text: str, settings: Settings) -> N
         if not cursor.notes:
             _add_image(cursor.block, number, image)
     else:
-        cursor.report(number, SKIPPED)
+        cursor.report(number, UNSHOWN_PICTURE if settings.unshown_picture else SKIPPED)
 
 
 def _add_image(block: Block, number: int, source: str) -> None:

@@ -1,10 +1,11 @@
 """Hand each line of a plan to the first module that takes it."""
 
 from webapp.classroom.limits import MAX_SLIDES
+from webapp.classroom.slides import quarto
 from webapp.classroom.slides.dialects import Dialect
 from webapp.classroom.slides.plan_lines import Line, without_code
 from webapp.classroom.slides.plan_notes import NOTES
-from webapp.classroom.slides.reader import comments, notes, pauses, questions, screen, separators, settings
+from webapp.classroom.slides.reader import code_blocks, comments, notes, pauses, questions, screen, separators, settings
 from webapp.classroom.slides.reader.cursor import Cursor
 from webapp.classroom.slides.slide_settings import Settings
 from webapp.util.scheduling import yield_to_others
@@ -17,6 +18,7 @@ def split(lines: list[Line], start: int, front_matter: Settings | None, dialect:
     cursor = Cursor(lines if dialect.is_deck else separators.rewrite_underlined_headings(lines), dialect, root)
     cursor.next = start
     if front_matter:
+        cursor.cell_options = quarto.read_yaml_options(line.text for line in lines[start : front_matter.end])
         settings.use(cursor, front_matter)
         if dialect.divides_at_headings and front_matter.values.get("title"):  # That is all of the opening screen.
             cursor.start_block(lines[front_matter.end - 1].number + 1, cursor.block.is_hidden)
@@ -36,13 +38,18 @@ def split(lines: list[Line], start: int, front_matter: Settings | None, dialect:
 
 def _add(cursor: Cursor, line: Line) -> None:
     if line.is_code:
-        screen.add_code(cursor, line)
+        code_blocks.add(cursor)
         return
-    separators.divide_at_heading(cursor, line)
-    for take in (separators.take_separator, comments.take_comment, questions.take_question):
-        if take(cursor, line):
+    if cursor.is_in_closed_notes:
+        separators.report_in_closed_notes(cursor, line)
+        if comments.take_comment(cursor, line):
             return
-    if _is_plain_note(cursor, line.text.rstrip()) or notes.FENCED_NOTES.fullmatch(line.text.rstrip()):
+    else:
+        separators.divide_at_heading(cursor, line)
+        for take in (separators.take_separator, comments.take_comment, questions.take_question):
+            if take(cursor, line):
+                return
+    if _is_plain_note(cursor, line.text.rstrip()) or notes.opens_block_of_notes(line.text.rstrip()):
         _add_text(cursor, line)
     else:
         _add_markup(cursor, line)
@@ -80,6 +87,9 @@ def _add_markup(cursor: Cursor, line: Line) -> None:
 def _add_text(cursor: Cursor, line: Line) -> None:
     """Add a line whose comments and hidden text have been taken out."""
     cursor.question = None
+    if cursor.is_in_closed_notes:
+        notes.take_note(cursor, line)
+        return
     if pauses.take_dashes(cursor, line):
         if cursor.dialect.has_open_settings:
             settings.read(cursor)

@@ -1,0 +1,167 @@
+"""What Quarto keeps off its slides stays off ours: cells, conditional content, and all of a block of notes."""
+
+import pytest
+
+from tests.webapp.classroom.slides.test_decks import DECK, PLAN, QUESTION, listed, mistakes, shown
+from tests.webapp.classroom.slides.test_heading_decks import QUARTO, TITLED
+from tests.webapp.classroom.slides.test_pauses import REMARK, words
+from tests.webapp.classroom.slides.test_separators import MARP, titles
+from webapp.classroom.library.editing.preview import render_preview
+from webapp.classroom.plans import lesson_plans
+from webapp.classroom.slides.plan_syntax import add_format
+from webapp.classroom.slides.reader import code_blocks, separators
+
+KEY = '{.content-visible when-profile="solutions"}'
+ECHO = "execute:\n  echo: true\n"
+
+
+def write_cell(settings, cell):
+    return f"---\ntitle: Queues\nformat: revealjs\n{settings}---\n## One\n```{cell}\nCODE = 1\n```"
+
+
+@pytest.mark.parametrize(
+    ("settings", "cell"),
+    [
+        ("", "{python}\n#| echo: true"),
+        ("", "{python}\n#| label: a\n# | echo: 'Fenced' # Why"),
+        ("", "{ojs}\n//| echo: true"),
+        ("", "{r waits, echo = TRUE}"),
+        ("", "{r echo=T, include=T}"),
+        ("", '{r}\n#| echo: true\n#| fig-cap: "Use include: false"'),
+        (ECHO, "{python}"),
+        ("execute: {echo: true}\n", "{python}"),
+        ("knitr:\n  opts_chunk:\n    echo: TRUE\n", "{r}"),
+        (f"{ECHO}  include: false\n", "{r}\n#| include: true"),
+        ("execute:\n  echo: false\n", "{python}\n#| echo: true"),
+        ("", "python"),
+        ("", "{.python}"),
+        ("", "ts {all|2}"),
+        ("", "{all|2}"),
+        ("", '{.python .content-visible when-format="html"}'),
+    ],
+)
+def test_a_deck_shows_plain_code_and_a_cell_that_echoes(settings, cell):
+    assert "CODE" in shown(write_cell(settings, cell))
+
+
+@pytest.mark.parametrize(
+    ("settings", "cell"),
+    [
+        ("", "{python}"),
+        ("", " {webr-r}"),
+        ("", "{mermaid}"),
+        ("", "{python}\n# echo: true\nrun(echo=True)"),
+        ("", "{r}\n#| echo: true\n#| include: false"),
+        ("", '{r fig.cap="With echo=TRUE"}'),
+        ("# echo: true\nsubtitle: 'Use echo: true'\n", "{python}"),
+        (ECHO, "{python}\n#| echo: false"),
+        (ECHO, "{r setup, include=F}"),
+        (ECHO, "{r echo=2:3}"),
+        (ECHO, "{r}\n#| include: !expr has_key"),
+        (ECHO, "{r echo=FALSE}\n#| echo: true"),
+        (f"{ECHO}  include: false\n", "{r}"),
+        (f"{ECHO}revealjs:\n  echo: false\n", "{r}"),
+        (ECHO, '{.python .content-visible when-profile="solutions"}'),
+        (ECHO, "{.python .content-hidden}"),
+    ],
+)
+def test_any_other_cell_is_a_note(settings, cell):
+    text = write_cell(settings, cell)
+
+    assert "CODE" not in shown(text)
+    assert "CODE = 1" in lesson_plans.parse(text).items[0].notes
+
+
+def test_cells_that_touch_are_told_apart():
+    cells = "```{r}\nPRIVATE\n```\n```{r echo=TRUE}\nB\n```\n```{r}\nPRIVATE\n```\n````md\n```{r}\nC\n```\n````"
+
+    assert words(f"{QUARTO}## One\nA\n{cells}") == ["A B ```{r} C ```"]
+
+
+def test_a_hidden_cell_makes_a_slide_only_with_a_directive():
+    cell = "```{r}\nsetup()\n```\n"
+    timed = f"{QUARTO}<!-- 2 min -->\n{cell}## One\n<!-- 3 min -->"
+
+    assert titles(f"{QUARTO}{cell}## One\n{cell}## Two") == ["One", "Two"]
+    assert [item.minutes for item in lesson_plans.parse(timed).items] == [2, 3]
+
+
+def test_the_preview_says_once_how_to_show_cells(app):
+    with app.test_request_context():
+        preview = render_preview(f"{QUARTO}## One\n" + "```{r}\nplot(waits)\n```\n" * 3).striptags()
+
+    assert preview.count('"echo: true"') == 1
+    assert "use a PDF of the deck to show their outputs" in preview
+
+
+def test_a_cell_that_shows_is_listed_without_its_output():
+    assert listed(f"{QUARTO}## One\n```{{r echo=TRUE}}\n1\n```")[9] == code_blocks.CELL_IN_DECK
+    assert listed(f"{PLAN}```{{r}}\n1\n```") == {4: code_blocks.CELL_IN_PLAN}
+    assert 10 not in listed(f"{QUARTO}## One\n::: notes\n```{{r}}\n1\n```\n:::")
+
+
+@pytest.mark.parametrize(
+    "attributes",
+    [
+        KEY,
+        f"{KEY} <!-- The key -->",
+        "{.content-visible}",
+        "{when-meta=key .content-visible}",
+        '{.content-visible when-format="pdf"}',
+        '{.content-visible unless-format="revealjs"}',
+        '{.content-visible when-format="html" unless-format="revealjs"}',
+        '{.content-visible when-format="revealjs" when-profile="solutions"}',
+        '{.notes .content-visible when-format="html"}',
+    ],
+)
+def test_conditional_content_is_a_note(attributes):
+    text = f"{QUARTO}## One\nA\n\n::: {attributes}\nPRIVATE\n:::\n\nB [PRIVATE]{KEY}"
+
+    assert words(text) == ["A B"]
+    assert "PRIVATE" in lesson_plans.parse(text).items[0].notes
+
+
+@pytest.mark.parametrize("condition", ['when-format="revealjs"', "when-format='html' .small", "when-format=html"])
+def test_content_that_is_only_for_slides_shows(condition):
+    attributes = f"{{.content-visible {condition}}}"
+
+    assert words(f"{QUARTO}## One\n::: {attributes}\nA\n:::\n\n[B]{attributes}") == ["A B"]
+
+
+@pytest.mark.parametrize("start", [PLAN, DECK, MARP, REMARK, f"{QUARTO}## One\n", f"{TITLED}## One\n"])
+@pytest.mark.parametrize("name", ["notes", "{.content-hidden}", KEY])
+def test_nothing_in_a_closed_block_of_notes_starts_a_slide_or_is_a_mistake(start, name):
+    inside = "\n\nPRIVATE\n\n".join(["---", "--", "***", "## PRIVATE\n<!-- 9 min /redelivery -->", QUESTION])
+    text = f"{start}<!-- 2 min -->\nA\n\n::: {name}\n{inside}\n:::\n\nB"
+    (item,) = lesson_plans.parse(text).items
+
+    assert (item.html.split(), item.minutes, item.question) == (["<p>A</p>", "<p>B</p>"], 2, None)
+    assert item.notes.count("PRIVATE") == 5
+    assert listed(text)[start.count("\n") + 5] == separators.IN_CLOSED_NOTES
+
+
+def test_a_closed_block_below_other_notes_keeps_its_dashes_too():
+    assert "PRIVATE" not in shown(f"{DECK}A\n\nNote: Hi\n\n::: notes\n---\nPRIVATE\n:::")
+
+
+def test_dashes_end_notes_that_are_never_closed():
+    assert titles(f"{QUARTO}## One\n::: notes\nHi\n\n---\n## Two\n::: notes\nHi\n:::") == ["One", "Two"]
+
+
+def test_a_plan_still_runs_with_its_slides_in_conditional_content():
+    assert not mistakes(f"{QUARTO}## One\n<!-- 2 min -->\n::: {KEY}\n## Two\n<!-- 3 min -->\n{QUESTION}")
+    assert not mistakes(f"# Talk\n::: {KEY}\n## One\n:::")
+
+
+@pytest.mark.parametrize("margin", ["", "  "])
+def test_a_deck_of_headings_gets_the_format_that_keeps_its_slides_apart(margin):
+    text = add_format("".join(margin + line for line in f"{TITLED}## One\n## Two\n".splitlines(keepends=True)))
+
+    assert titles(f"{text}\n{margin}---\n{margin}## Three") == ["One", "Two", "Three"]
+
+
+@pytest.mark.parametrize(
+    "start", ["# Talk\n", QUARTO, f"{TITLED}A\n\n---\n", "---\nmarp: true\n---\n", "---\ntheme: seriph\n---\n"]
+)
+def test_no_other_file_gets_a_format(start):
+    assert add_format(f"{start}## One\n## Two") == f"{start}## One\n## Two"

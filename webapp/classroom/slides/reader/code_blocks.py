@@ -1,0 +1,65 @@
+"""Fenced code goes on the screen, unless it's in the notes or Quarto would hide it."""
+
+from webapp.classroom.slides import quarto
+from webapp.classroom.slides.plan_lines import FENCE, Line
+from webapp.classroom.slides.reader.cursor import Cursor
+
+DIAGRAMS = {"mermaid": "Mermaid", "plantuml": "PlantUML", "puml": "PlantUML"}
+CELL_IN_NOTES = (
+    'has a cell whose code is in your notes, because Quarto shows it only with "echo: true" and no "include: false". '
+    "Cells don't run, so use a PDF of the deck to show their outputs"
+)
+CELL_IN_DECK = "has a cell that is shown as code, without its output"
+CELL_IN_PLAN = 'has a cell that is shown as code, even with "echo: false". Only a deck keeps such a cell in the notes'
+CONDITIONAL_CODE = 'has code with ".content-hidden" or ".content-visible", so only you see it'
+
+
+def add(cursor: Cursor) -> None:
+    """Read the block of code that starts at the current line, and move past it."""
+    cursor.question = None
+    lines = _take_block(cursor)
+    number = lines[0].number
+    info = fence[2] if (fence := FENCE.fullmatch(lines[0].text)) else ""
+    if not cursor.notes and (reason := _explain_withholding(cursor, info, lines)):
+        cursor.report(number, reason)
+        cursor.has_withheld = cursor.block.has_text = True
+        cursor.block.notes += lines
+        cursor.show(Line(number, ""))  # The paragraphs around it stay apart.
+        return
+    for index, line in enumerate(lines):
+        pauses = cursor.markup.pause_finder.starts_code_part(line.text, is_first=not index)
+        cursor.append(line.with_pause() if pauses else line)
+    if not cursor.notes and (difference := _describe_difference(cursor, info)):
+        cursor.report(number, difference)
+
+
+def _take_block(cursor: Cursor) -> list[Line]:
+    """Return the lines up to the closing fence. The next block may start directly below that."""
+    start = cursor.next - 1
+    opening = FENCE.fullmatch(cursor.lines[start].text)
+    while opening and cursor.next < len(cursor.lines) and cursor.lines[cursor.next].is_code:
+        fence = FENCE.fullmatch(cursor.lines[cursor.next].text)
+        cursor.next += 1
+        if fence and fence[1].startswith(opening[1]) and not fence[2].strip():
+            break
+    return cursor.lines[start : cursor.next]
+
+
+def _explain_withholding(cursor: Cursor, info: str, lines: list[Line]) -> str:
+    """Return why a block goes in the notes, or an empty string. `info` is the text after its opening fence."""
+    if quarto.is_withheld(info):
+        return CONDITIONAL_CODE
+    is_cell = cursor.dialect.is_deck and quarto.CELL.match(info)
+    if is_cell and not quarto.shows_code(info, (line.text for line in lines), cursor.cell_options):
+        return CELL_IN_NOTES
+    return ""
+
+
+def _describe_difference(cursor: Cursor, info: str) -> str:
+    """Return how a block that is shown differs from what its own tool shows, or an empty string."""
+    for language, name in DIAGRAMS.items():
+        if info.lstrip(" {").startswith(language):
+            return f"has a {name} diagram, which is shown as code"
+    if quarto.CELL.match(info):
+        return CELL_IN_DECK if cursor.dialect.is_deck else CELL_IN_PLAN
+    return ""
