@@ -195,9 +195,26 @@ def test_edits_survive_a_stream_that_never_opens(open_page):
         page.get_by_test_id("play").click()
         setting(page, "lease").fill("50s")
 
-    expect(page.get_by_test_id("play")).to_have_text("Play")
+    expect(page.get_by_test_id("play")).to_have_text("Play from start")
     wait_for_stage(page)
     expect(setting(page, "lease")).to_have_value("50s")
+
+
+def test_play_says_that_it_starts_over_for_as_long_as_there_is_an_edit(open_page):
+    page = open_page("/redelivery/short-lease?step=3&tab=settings")
+    play, lease = page.get_by_test_id("play"), setting(page, "lease")
+    unedited, place = lease.input_value(), play.bounding_box()
+
+    lease.fill("50s")
+    expect(play).to_have_text("Play from start")
+    assert play.bounding_box()["width"] == place["width"]
+
+    page.get_by_test_id("forward").click()
+    expect(page.get_by_test_id("position")).to_contain_text("Step 4 of")
+    expect(play).to_have_text("Play from start")
+
+    lease.fill(unedited)
+    expect(play).to_have_text("Play")
 
 
 def test_a_menu_drops_an_edit_that_the_new_run_does_not_offer(open_page):

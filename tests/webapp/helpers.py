@@ -54,7 +54,7 @@ def describe_comparison(client, url):
 
 def _describe_frame(html):
     for side in parse_html(html).select("[data-testid=side]"):
-        title, clock, outcome = (side.select_one(part) for part in (".caption", ".clock", ".pill"))
+        title, clock, outcome = (side.select_one(part) for part in (".caption", ".clock > :last-child", ".pill"))
         caption = side.select(".log a")[-1].text
         yield title.text, f"{clock.text.strip()} | {outcome['data-status']}: {outcome.span.text} | {caption}"
 

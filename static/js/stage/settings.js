@@ -49,6 +49,23 @@ function fill(field, edit) {
   }
 }
 
+/** Play's label as the server sent it, while edits replace it. */
+let labelWithoutEdits = [];
+
+/** Make Play say that it starts over, for as long as it would run the edits. A morph removes the label and its mark. */
+export function labelPlay() {
+  const play = document.querySelector("#play[data-name=play]");
+  if (!play || hasEdits() === play.hasAttribute("data-runs-edits")) return;
+  if (play.toggleAttribute("data-runs-edits")) {
+    labelWithoutEdits = [...play.childNodes];
+    const label = Object.assign(document.createElement("span"), { className: "long-label" });
+    label.textContent = "Play from start";
+    play.replaceChildren(label);
+  } else {
+    play.replaceChildren(...labelWithoutEdits);
+  }
+}
+
 /** Mark each edit, so that nobody takes the run on the stage for its result, and let Play run it. */
 function showEdits() {
   for (const field of fields()) {
@@ -57,6 +74,7 @@ function showEdits() {
   }
   // Play is disabled in a run that has only one step, but the edited run may have more.
   if (hasEdits()) document.getElementById("play").removeAttribute("aria-disabled");
+  labelPlay();
 }
 
 document.addEventListener("input", ({ target }) => {
