@@ -290,3 +290,11 @@ def test_a_lectures_runs_have_the_test_ids_of_the_stage(export, open_file, tmp_p
     expect(stage.get_by_test_id("side").get_by_test_id("side-outcome")).to_have_count(2)
     page.get_by_test_id("back").click()
     expect(page.get_by_test_id("position")).to_contain_text("2 of 4")
+
+
+@pytest.mark.parametrize("path", ["/redelivery", "/outbox"])
+def test_a_runs_file_shows_three_rows_of_its_log_on_a_phone(export, open_file, path):
+    page = open_file(export(f"{path}?step=last"), viewport={"width": 390, "height": 720})
+
+    for row in page.get_by_test_id("log").locator("li").all()[-3:]:
+        expect(row).to_be_in_viewport(ratio=0.95)
