@@ -315,3 +315,22 @@ def test_the_foot_of_a_chapter_leads_to_the_next_one(open_page):
     onward.click()
 
     page.wait_for_url("**/idempotent-consumer*")
+
+
+@pytest.mark.parametrize("view", ["log", "diagram"])
+def test_on_a_phone_a_goals_message_leaves_the_clock_and_the_outcome_in_view(open_page, view):
+    held = HeldScene(open_page, "/redelivery", "break-this-worker", PHONE)
+    held.start_run(CRASH_POINT)
+    held.scene.get_by_test_id(f"show-{view}").check()
+    held.finish_run()
+    expect(held.scene.get_by_test_id("goal-feedback")).to_contain_text("Goal reached")
+    row = held.scene.locator("#stage .caption-row")
+    row.evaluate("row => scrollBy(0, row.getBoundingClientRect().top - 10)")
+    wait_for_scrolling(held.page)
+
+    # The same message as for feedback that arrives above the screen. Set like this, it doesn't time out.
+    held.message.evaluate("message => { message.textContent = document.querySelector('p.reached').textContent; }")
+
+    for name in ("clock", "outcome"):
+        part = held.scene.get_by_test_id(name).bounding_box()
+        assert 0 <= part["y"] < part["y"] + part["height"] <= held.message.bounding_box()["y"]

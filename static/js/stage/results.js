@@ -25,12 +25,18 @@ export function reportFromScene(scene, result) {
   showStatus(describe(scene, result));
 }
 
-/** On a narrow screen, a message is at the top. If it would cover the caption or Run there, move it below them. */
+/**
+ * On a narrow screen, a message is at the top. If it would cover the clock, the outcome, the caption or Run there,
+ * move it below them.
+ */
 function keepMessageClear() {
   status.style.marginTop = "";
   if (sideBySide.matches || !status.textContent) return;
   const reach = bottomOf(status);
-  for (const part of findAll("#caption, #stage .form-actions")) {
+  const parts = findAll("#stage .caption-row > *, #stage .form-actions")
+    .filter((part) => getComputedStyle(part).visibility === "visible") // With Log chosen, the tabs lie over the caption.
+    .sort((one, other) => bottomOf(one) - bottomOf(other));
+  for (const part of parts) {
     const overlaps = topOf(part) < bottomOf(status) && bottomOf(part) > topOf(status);
     const fitsBelow = bottomOf(part) + reach < innerHeight;
     if (overlaps && fitsBelow) status.style.marginTop = `${bottomOf(part)}px`;
@@ -38,5 +44,5 @@ function keepMessageClear() {
 }
 
 new MutationObserver(keepMessageClear).observe(status, { childList: true });
-document.addEventListener("stage:change", keepMessageClear);
+for (const type of ["stage:change", "change"]) document.addEventListener(type, keepMessageClear);
 addEventListener("scroll", keepMessageClear);
