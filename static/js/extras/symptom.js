@@ -16,6 +16,7 @@ form.addEventListener("change", async () => {
     const response = await fetch(url, { headers: { Accept: "text/html" }, signal });
     if (!response.ok) throw new Error(response.statusText);
     const causes = new DOMParser().parseFromString(await response.text(), "text/html").getElementById("causes");
+    if (!causes) throw new Error(UNREACHABLE); // A Wi-Fi sign-in page has answered.
     document.getElementById("causes").replaceWith(causes);
     const notices = [...causes.querySelectorAll(".notice")].map((notice) => notice.textContent);
     const first = `First cause: ${causes.querySelector(".causes a").textContent}`;

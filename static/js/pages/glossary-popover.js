@@ -15,7 +15,10 @@ async function findEntry(link) {
   if (!glossary) {
     const response = await fetch(link.pathname);
     if (!response.ok) throw new Error(response.statusText);
-    glossary = new DOMParser().parseFromString(await response.text(), "text/html");
+    const page = new DOMParser().parseFromString(await response.text(), "text/html");
+    // Don't keep a Wi-Fi sign-in page as the glossary.
+    if (!page.getElementById(link.hash.slice(1))) throw new Error(UNREACHABLE);
+    glossary = page;
   }
   return glossary.getElementById(link.hash.slice(1));
 }

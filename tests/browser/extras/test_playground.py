@@ -229,3 +229,16 @@ def test_run_is_dimmed_until_its_run_arrives_even_after_a_second_click(open_page
         expect(run).to_have_css("opacity", "0.55")
 
     expect(run).to_have_css("opacity", "1")
+
+
+def test_the_causes_stay_if_a_sign_in_page_answers_instead_of_the_server(open_page):
+    page = open_page("/troubleshoot", intercept=True)
+    page.get_by_role("link", name="A job failed or never ran").click()
+    expect(page.locator("#causes")).to_be_visible()
+    page.wait_for_load_state()
+    page.route("**/troubleshoot/*", lambda route: route.fulfill(body="<h1>Guest Wi-Fi</h1>"))
+
+    page.get_by_label("A timeout").check()
+
+    expect(page.locator("#status")).to_contain_text("Can't reach the server")
+    expect(page.locator("#causes")).to_be_visible()
