@@ -129,7 +129,9 @@ def add_format(text: str, root: str = "") -> str:
     A Marp or Slidev deck stays as it is, because its own tool starts no slides at headings.
     """
     front_matter = _read_front_matter(read_lines(text))
-    if not front_matter or dialects.is_marp_or_slidev(front_matter) or not read_outline(text, root).needs_format:
+    if not front_matter or "format" in front_matter.values or dialects.is_marp_or_slidev(front_matter):
+        return text
+    if not read_outline(text, root).needs_format:
         return text
     texts = text.split("\n")
     texts.insert(find_place_for_format(text) - 1, dialects.indent_marker(HEADINGS_FORMAT, text))

@@ -22,6 +22,7 @@ PDFS = {"a.pdf": [Page("a.pdf/1", "One"), Page("a.pdf/2", "Two")]}
     "below",
     [
         "LATER",
+        "  LATER\n\nB\n\n- C",
         "### LATER",
         "> LATER",
         "1. LATER",
@@ -40,6 +41,12 @@ def test_whatever_is_below_the_options_waits_for_one_press(start, below):
 
     assert before == "<p>Context</p>"
     assert "LATER" in after
+
+
+def test_an_indented_paragraph_between_two_options_is_part_of_the_first():
+    options = lesson_plans.parse(f"{PLAN}? Who?\n- A\n\n  or B\n\n- C\n  or D").items[0].question.options
+
+    assert [option.text for option in options[:-1]] == ["A or B", "C or D"]
 
 
 def test_a_pause_directly_below_the_options_takes_no_second_press():

@@ -53,7 +53,7 @@ def _replace_sources(draft: Draft, sources: set[str], path: str) -> tuple[Change
 def add_image(draft: Draft, offset: int, file_name: str, path: str) -> Edit:
     """Return the edit that shows an image on the slide at `offset`, as near to it as possible. Raises EditError.
 
-    It goes above the slide's question and outside its notes. If the cursor doesn't, the edit offers to move it there.
+    It goes above the slide's question and outside its notes. If the cursor is elsewhere, the edit offers that place.
     """
     alt = " ".join(re.findall(r"[^\s!-/:-@[-`{-~]+", posixpath.splitext(file_name)[0])) or "image"
     markdown = f"![{alt}]({path})"
@@ -77,9 +77,11 @@ def add_image(draft: Draft, offset: int, file_name: str, path: str) -> Edit:
             at_cursor = at_cursor or (change, OFFER_NOTES)
         elif _waits_only_for_the_vote(slide, place):
             at_cursor = at_cursor or (change, OFFER_BELOW)
+        elif at_cursor:  # On a phone, a second message would cover the offer.
+            asked, texts = at_cursor
+            return Edit((change,), alt, offer=Offer(*texts, change.then_instead(asked, draft.text)))
         else:
-            offer = at_cursor and Offer(*at_cursor[1], change.then_instead(at_cursor[0], draft.text))
-            return Edit((change,), alt, "Image added. Type what it shows, as its alt text.", offer)
+            return Edit((change,), alt, "Image added. Type what it shows, as its alt text.")
     raise EditError(f"The slide at line {line_number} has no place for it. Put the cursor in a slide's text")
 
 

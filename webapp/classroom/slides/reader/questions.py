@@ -1,6 +1,7 @@
 """The instructor's own question, and its list of options."""
 
 import re
+from itertools import takewhile
 
 from webapp.classroom.slides import plan_leaks, plan_markup
 from webapp.classroom.slides.plan_blocks import OwnQuestion
@@ -15,6 +16,7 @@ DETAILS_IN_OPTION = (
     "without indenting it. If it's only the tag's name, put it in backticks"
 )
 MARKERS = re.compile(r"\s*[-*+•?]\s*(?:\[[ xX]?\]\s*)?")
+MAX_OPTION_LINES = 20  # An option is too short to take more.
 PRIVATE_STARTS = ("<!--", "<aside", "<div", "???", ":::")
 
 
@@ -31,7 +33,8 @@ def take_question(cursor: Cursor, line: Line) -> bool:
     whole = line.text.rstrip()
     text = _cut_at_pause(whole)
     question = cursor.question
-    if question and not _pauses_below_options(cursor, question, whole) and _continue(question, text):
+    is_below = question and (_pauses_below_options(cursor, question, whole) or _is_paragraph_below(cursor, whole))
+    if question and not is_below and _continue(question, text):
         if "<details" in without_code(whole).lower():
             cursor.block.mistakes[line.number] = DETAILS_IN_OPTION
         _check(cursor, line)
@@ -72,6 +75,14 @@ def _pauses_below_options(cursor: Cursor, question: OwnQuestion, text: str) -> b
     is_new_list = "*" not in question.bullets and not cursor.lines[cursor.next - 2].text.strip()
     is_bullet = bool(bullet and bullet.match(text)) and not plan_leaks.MARKED_LINE.match(text)
     return is_bullet and is_new_list and len(question.options) > 1
+
+
+def _is_paragraph_below(cursor: Cursor, text: str) -> bool:
+    """Return whether a line starts a paragraph below the last option. It's no part of that, even if it is indented."""
+    if not text or cursor.lines[cursor.next - 2].text.strip():
+        return False
+    rest = (line.text for line in cursor.lines[cursor.next - 1 : cursor.next + MAX_OPTION_LINES])
+    return not any(map(OPTION.fullmatch, takewhile(lambda each: not each[:1].strip() or OPTION.fullmatch(each), rest)))
 
 
 def _starts_question(cursor: Cursor, text: str) -> bool:
