@@ -2,21 +2,20 @@
 
 from typing import Any
 
-from flask import request
+from flask import request, url_for
 from werkzeug.exceptions import RequestEntityTooLarge, UnprocessableEntity
 
 from lessons import quiz
 from lessons.authoring import params
 from lessons.build_it.reviews import REVIEWS
-from lessons.catalog import exercises
 from webapp.db import DatabaseUnavailable
 from webapp.db.extension import get_database
 from webapp.db.rate_limit import SharedRateLimit
 from webapp.http.exceptions import BadRequestError
 from webapp.http.rate_limit import client_network
-from webapp.learners import identity
+from webapp.learners import identity, passes
 from webapp.learners.code_copies import MAX_BYTES_PER_LEARNER, MAX_CODE_BYTES, MAX_COPIES_PER_EDITOR, CodeCopy
-from webapp.learners.export import export_code
+from webapp.learners.export import export_drafts, export_passes
 from webapp.learners.repository import Learner, is_late
 
 ONLY_IN_BROWSER = "Your code is only in this browser"
@@ -25,11 +24,28 @@ ONLY_IN_BROWSER = "Your code is only in this browser"
 def describe_for_page(editor: str) -> dict[str, Any]:
     """Return what an editor's script needs. `saved` is None if the database can't be read."""
     description: dict[str, Any] = {"name": editor, "maxBytes": MAX_CODE_BYTES, "saved": None}
+    names = [editor, *(task.name for task in passes.find_tasks(editor))]
     try:
-        copies = identity.read(lambda learner: learner.code.of_editor(editor)) or []
+        copies = identity.read(lambda learner: {name: learner.code.of_editor(name) for name in names}) or {}
     except DatabaseUnavailable:
         return description
-    return description | {"saved": export_code(editor, copies), "savedId": copies[0].id if copies else None}
+    drafts = copies.get(editor)
+    return description | {
+        "saved": export_drafts(editor, copies),
+        "savedId": drafts[0].id if drafts else None,
+        "savedPasses": export_passes(copies, identity.owner()),
+    }
+
+
+def describe_task(slug: str, editor: str) -> dict[str, Any]:
+    """Return what the script of a round's or an exercise's editor needs to keep its passes."""
+    tasks = passes.find_tasks(editor)
+    return {
+        "slug": slug,
+        "labels": [(task.slug, task.label) for task in tasks],
+        "ourTexts": sorted({text for task in tasks for text in task.our_texts}),
+        "url": next(url_for("progress.save_code", editor=task.name) for task in tasks if task.slug == slug),
+    }
 
 
 def save(editor: str, copy: CodeCopy, allowance: SharedRateLimit) -> Learner:
@@ -42,7 +58,10 @@ def save(editor: str, copy: CodeCopy, allowance: SharedRateLimit) -> Learner:
         raise RequestEntityTooLarge(f"{ONLY_IN_BROWSER}, because it's over {MAX_CODE_BYTES // 1024} KB.")
     if "\0" in (copy.text or ""):
         raise UnprocessableEntity(f"{ONLY_IN_BROWSER}, because it contains a NUL character.")
-    if editor not in _lesson_editors() and editor not in (identity.read(_quiz_editors) or ()):
+    if passes.is_pass(editor):
+        if copy.text is None:
+            raise BadRequestError([params.invalid_value("reset", "1", "left out for the code that passed")])
+    elif editor not in _lesson_editors() and editor not in (identity.read(_quiz_editors) or ()):
         allowed = "an editor of the lesson, or of a saved quiz attempt"
         reason = f"must be {allowed}. {ONLY_IN_BROWSER}"
         raise BadRequestError([params.invalid_value("editor", editor, allowed, reason=reason)])
@@ -65,11 +84,17 @@ def _plan(learner: Learner, editor: str, copy: CodeCopy) -> tuple[list[CodeCopy]
             return before, 0
     others = [saved for saved in before if saved.id != copy.id and saved.text != copy.text]
     after = [copy, *others][:MAX_COPIES_PER_EDITOR]
-    growth = sum(each.size_bytes for each in after) - sum(each.size_bytes for each in before)
-    if growth > 0 and learner.code.total_bytes() + growth > MAX_BYTES_PER_LEARNER:
-        limit = f"{MAX_BYTES_PER_LEARNER:,} bytes"
-        raise UnprocessableEntity(f"{ONLY_IN_BROWSER}, because the server keeps at most {limit} of it.")
-    return after, growth
+    growth = _count_bytes(after) - _count_bytes(before)
+    if growth <= 0 or learner.code.total_bytes() + growth <= MAX_BYTES_PER_LEARNER:
+        return after, growth
+    if passes.is_pass(editor):  # Drafts can't take a pass's room, and one pass for each task adds little.
+        return [copy], copy.size_bytes - _count_bytes(before)
+    limit = f"{MAX_BYTES_PER_LEARNER:,} bytes"
+    raise UnprocessableEntity(f"{ONLY_IN_BROWSER}, because the server keeps at most {limit} of it.")
+
+
+def _count_bytes(copies: list[CodeCopy]) -> int:
+    return sum(copy.size_bytes for copy in copies)
 
 
 def _is_repeat_or_late(copy: CodeCopy, saved: CodeCopy) -> bool:
@@ -79,9 +104,8 @@ def _is_repeat_or_late(copy: CodeCopy, saved: CodeCopy) -> bool:
 
 def _lesson_editors() -> set[str]:
     return {
-        "build-it/checkout.py",
+        *(task.editor for task in passes.list_tasks()),
         *(f"build-it/review-{review.number}/checkout.py" for review in REVIEWS),
-        *(f"exercise/{exercise.slug}/exercise.py" for exercise in exercises.exercises() if exercise.code),
     }
 
 

@@ -42,13 +42,14 @@ IMPORTED_BYTES = SharedRateLimit("imported files", period_s=3600, per_client=100
 MIN_IMPORT_COST_BYTES = 10_000  # Small files count as this much against IMPORTED_BYTES.
 # While the database is down, the error page for a live class reloads itself, so that the class resumes on its own.
 LIVE_ENDPOINTS = ("instructor.show", "student.show")
-# What an import reports: entries skipped, answers that differed, and files of code that were added or set aside.
-COUNTS = ("skipped", "differed", "added", "aside")
+# What an import reports: entries skipped, answers that differed, files of code added or set aside, and new passes.
+COUNTS = ("skipped", "differed", "added", "aside", "passes")
 
 bp = Blueprint("progress", __name__)
 bp.after_request(identity.private)
 bp.add_app_template_global(identity.owner, "save_owner")
 bp.add_app_template_global(editors.describe_for_page, "describe_editor")
+bp.add_app_template_global(editors.describe_task, "describe_task")
 bp.add_app_template_global(lambda: export_progress(Progress()), "export_without_progress")
 
 
@@ -110,7 +111,7 @@ def mark_solved(name: str) -> Response:
 
 @bp.post("/progress/code")
 def save_code() -> Response:
-    """Save the form's `text` as a copy of an editor's code, or its `reset` to the starting code."""
+    """Save the form's `text` as a copy of an editor's code or as a pass, or its `reset` to the starting code."""
     validate_query({"editor": ()})
     copy = _parse_code_copy()
     return identity.confirm(editors.save(request.args.get("editor", ""), copy, IMPORTED_BYTES))
@@ -120,7 +121,7 @@ def save_code() -> Response:
 def export() -> Response:
     data = export_progress(identity.read(Learner.progress) or Progress())
     if code := identity.read(lambda learner: learner.code.by_editor()):
-        data["code"] = [export_code(editor, copies) for editor, copies in code.items()]
+        data["code"] = export_code(code, identity.owner())
     response = jsonify(data)
     response.headers["Content-Disposition"] = 'attachment; filename="queue-lab-progress.json"'
     return response

@@ -25,7 +25,7 @@ const STATUS_MESSAGES = new Map([
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
 /**
- * Set up a page's editor and checks, and return its Workbench. `onReport(report)` is called after each check.
+ * Set up a page's editor and checks, and return its Workbench. `onReport(report, source)` is called after each check.
  * The other options are the Workbench's.
  */
 export function setUpChecker(page, { onReport, ...options }) {
@@ -51,7 +51,7 @@ export function setUpChecker(page, { onReport, ...options }) {
     if (isFirst && !isProof()) byId("searching").scrollIntoView({ block: "nearest" });
   }
 
-  async function showResult({ verdict: report, steps, summary }) {
+  async function showResult({ verdict: report, steps, summary }, { source }) {
     byId("searching").hidden = true;
     byId("view-run").inert = false;
     viewButton("run").hidden = !steps;
@@ -60,7 +60,7 @@ export function setUpChecker(page, { onReport, ...options }) {
 
     showReport(report, steps);
     firstStep = report.faults.length ? "fault" : 1;
-    onReport(report);
+    onReport(report, source);
     workbench.annotate(report.marks);
     if (steps) {
       const failedAfterFault = report.status === "failed" && report.faults.length > 0;

@@ -26,8 +26,10 @@ function setUpRound(page, signal) {
   const workbench = setUpChecker(page, {
     signal,
     resetMessage: round > 1 ? `The starting code passes round ${round - 1}, but not round ${round}.` : undefined,
-    onReport({ status }) {
+    isTicked: () => findChips(page).at(-1).classList.contains("passed"),
+    onReport({ status }, source) {
       if (status !== "passed") return;
+      workbench.keepPass(source);
       savePass(page);
       showView("solution");
     },

@@ -73,13 +73,16 @@ function showResult({ status, verdict, error, output }) {
 }
 
 if (root.dataset.checker) {
-  new Workbench(root, {
+  const workbench = new Workbench(root, {
     createJob: async (source) => ({
       source,
       check: root.dataset.checker,
       files: await downloadTests(),
     }),
-    showResult,
+    showResult(result, { source }) {
+      if (result.verdict?.solved) workbench.keepPass(source);
+      return showResult(result);
+    },
   });
 }
 

@@ -46,13 +46,14 @@ async function importFile() {
   const page = new DOMParser().parseFromString(await response.text().catch(() => ""), "text/html");
   if (!page.querySelector(".progress-page")) throw new Error(UNREACHABLE); // A Wi-Fi sign-in page has answered.
   const learner = page.getElementById("import")?.dataset.learner ?? null;
-  const { added, aside, isStored } = importDrafts(files, saved.code ?? [], learner);
+  const { added, aside, passes, isStored } = importDrafts(files, saved.code ?? [], learner);
   if (!isStored)
     throw new Error(
       "this browser's storage is blocked or full, so only the progress was imported, without all of the code",
     );
   if (added) result.searchParams.set("added", String(added));
   if (aside) result.searchParams.set("aside", String(aside));
+  if (passes) result.searchParams.set("passes", String(passes));
   location.assign(result);
 }
 

@@ -5,9 +5,12 @@
 //
 // An editor that the learner has changed or reset also has an ID, which names its copy on the server (server-copy.js),
 // and a note of which learner changed or imported it last, because learners may share a browser.
+//
+// The code that passed is stored as files too (passes.js), so it's exported, imported and deleted with the drafts.
 
 import { randomId } from "../lib/outbox.js";
 import { local, session } from "../lib/storage.js";
+import { isPassName } from "./pass-rules.js";
 import { addVersion, mergeHistories, mergeSaved } from "./versions.js";
 
 const PREFIX = "queue-lab:draft:";
@@ -59,6 +62,19 @@ export function deleteDrafts() {
   for (const key of [PREFIX, ID_PREFIX].flatMap(local.listKeys)) local.write(key, null);
 }
 
+/** Return the files whose names start with a prefix. */
+export function listFiles(prefix) {
+  const keys = new Set([...local.listKeys(PREFIX), ...unstored.keys()]);
+  return [...keys]
+    .filter((key) => key.startsWith(PREFIX + prefix) && !VERSION_SUFFIX.test(key))
+    .map((key) => ({ name: key.slice(PREFIX.length), text: read(key), earlier: readEarlier(key) }));
+}
+
+/** Store a file's text, or remove it if it is null. Returns whether that worked. */
+export const writeFile = (name, text) => write(PREFIX + name, text);
+
+const countTexts = ({ text, earlier }) => earlier.length + (text === null ? 0 : 1);
+
 const findFile = (files, name) => files.find((file) => file.name === name);
 
 /** Return all of the learner's code, for a progress file. `saved` is the code that the server has exported. */
@@ -71,16 +87,17 @@ export function exportDrafts(saved) {
 
 /**
  * Store the code from `learner`'s file. Returns how many files were `added`, how many were set `aside` because this
- * browser or the code `saved` on the server is different, and whether everything `isStored`.
+ * browser or the code `saved` on the server is different, how many `passes` are new, and whether everything `isStored`.
  */
 export function importDrafts(files, saved, learner) {
-  const result = { added: 0, aside: 0, isStored: true };
+  const result = { added: 0, aside: 0, passes: 0, isStored: true };
   unstored.clear(); // Forget an earlier import that didn't fit.
   for (const file of files) {
     const key = PREFIX + file.name;
     const mine = readHistory(file.name, findFile(saved, file.name));
     const merged = mergeHistories(mine, file, new Date().toISOString());
-    if (merged.text !== mine.text) result.added += 1;
+    if (isPassName(file.name)) result.passes += countTexts(merged) - countTexts(mine);
+    else if (merged.text !== mine.text) result.added += 1;
     else if (file.text !== null && file.text !== mine.text) result.aside += 1;
     if (!write(key, merged.text) || !writeEarlier(key, merged.earlier)) result.isStored = false;
     else if (file.text !== null && file.text === merged.text) write(learnerKey(file.name), learner);
@@ -202,7 +219,17 @@ export class Draft {
   /** Keep a value that is about to be replaced, here and on the server, unless it's the starting text. */
   setAside(value) {
     if (value === null) return;
-    writeEarlier(this.#key, addVersion(readEarlier(this.#key), { text: value, at: new Date().toISOString() }));
+    this.addEarlier(value);
     this.detach();
+  }
+
+  /** Add a text to the earlier versions. Returns whether it could be stored. */
+  addEarlier(text) {
+    return writeEarlier(this.#key, addVersion(readEarlier(this.#key), { text, at: new Date().toISOString() }));
+  }
+
+  /** Return whether a text is among the earlier versions, even if it's also the current one. */
+  hasEarlier(text) {
+    return readEarlier(this.#key).some((version) => version.text === text);
   }
 }

@@ -1,22 +1,22 @@
 // @ts-check
-// The list of a file's earlier versions, with a preview. The markup is in templates/exercises/_workbench.html.
+// A list of a file's earlier versions or passes, with a preview. The markup is in templates/exercises/.
 
-/** @typedef {import("./versions.js").Version} Version */
+/** @typedef {import("./versions.js").Version & {label?: string}} Version One without a label is a numbered draft. */
 
 /**
  * @param {Version} version
  * @param {number} number
  */
-function describe({ text, at }, number) {
+function describe({ text, at, label }, number) {
   const lines = text.trimEnd().split("\n").length;
   const time = at && new Date(at).toLocaleString("en", { dateStyle: "medium", timeStyle: "short" });
-  return [`Draft ${number}`, time, lines === 1 ? "1 line" : `${lines} lines`].filter(Boolean).join(" · ");
+  return [label ?? `Draft ${number}`, time, lines === 1 ? "1 line" : `${lines} lines`].filter(Boolean).join(" · ");
 }
 
 /**
- * Fill the picker, select the newest version and focus the list.
+ * Fill the picker, select the first version and focus the list.
  * @param {HTMLElement} picker
- * @param {Version[]} versions Newest first.
+ * @param {Version[]} versions Drafts are newest first.
  * @param {(text: string) => void} onChoose
  */
 export function listVersions(picker, versions, onChoose) {

@@ -1,8 +1,9 @@
 // A code editor with Run, Stop and Reset buttons. The markup is in templates/exercises/_workbench.html.
 
-import { saveFile } from "../lib/save-file.js";
 import { loadPython, runPython, stopPython } from "./client.js";
 import { Draft, deleteTabDrafts } from "./draft.js";
+import { PassControls } from "./pass-controls.js";
+import { Passes } from "./passes.js";
 import { UnsupportedBrowserError } from "./sandbox.js";
 import { ServerCopy } from "./server-copy.js";
 import { listVersions } from "./version-picker.js";
@@ -29,6 +30,8 @@ export class Workbench {
   #options;
   #draft;
   #copy;
+  #passes = null; // Only a round or an exercise keeps its passes.
+  #passControls = null;
   #editor = null; // Until CodeMirror has loaded, the plain textarea is used.
   #hasConflict = false;
   #offer = null; // The replacement that the learner is being asked about.
@@ -43,6 +46,7 @@ export class Workbench {
    *   and may throw an error with a message for the learner.
    * @param {Function} options.showResult Takes the result and the job, and returns a status message. May be async.
    * @param {Function} [options.onProgress] Takes whatever progress the running job reports.
+   * @param {() => boolean} [options.isTicked] Whether the page shows the round as passed. A download needs it.
    * @param {AbortSignal} [options.signal] Abort it when the workbench leaves the page, to stop its run.
    */
   constructor(root, options) {
@@ -52,6 +56,7 @@ export class Workbench {
     const editor = JSON.parse(textarea.dataset.editor);
     this.#draft = new Draft(textarea.defaultValue, editor.name);
     this.#copy = new ServerCopy(this.#draft, textarea.dataset.saveUrl, editor);
+    if (this.#part("task")) this.#setUpPasses(editor);
     Object.assign(textarea, { readOnly: false, value: this.#draft.text });
     this.#updateControls();
     this.#addListeners();
@@ -96,6 +101,13 @@ export class Workbench {
     this.#root.dataset.outcome = result.status;
   }
 
+  /** Keep the text that has just passed this round or exercise. The editor may have changed since it was checked. */
+  keepPass(text) {
+    this.#passes.keep(text);
+    this.#passControls.close();
+    this.#updateControls();
+  }
+
   /** Ask whether to replace the learner's edits, if there are any, with the original text. */
   offerReset() {
     if (!this.#draft.isModified) return;
@@ -117,6 +129,20 @@ export class Workbench {
 
   #part(name) {
     return this.#root.querySelector(`[data-${name}]`);
+  }
+
+  #setUpPasses(editor) {
+    this.#passes = new Passes(this.#draft, editor, JSON.parse(this.#part("task").dataset.task));
+    this.#passControls = new PassControls(this.#root, this.#passes, {
+      getText: () => this.text,
+      isTicked: this.#options.isTicked,
+      onAsk: () => {
+        this.#offer = null;
+        this.#updateControls();
+      },
+      restore: (text) => this.#replace(text, "Restored the code that passed."),
+      announce: (message) => this.#announce(message),
+    });
   }
 
   #addListeners() {
@@ -144,9 +170,6 @@ export class Workbench {
       this.#saveCopy();
       this.#part("run").focus(); // The button is about to be hidden.
     });
-    this.#part("save-file")?.addEventListener("click", ({ currentTarget }) => {
-      saveFile(currentTarget.dataset.saveFile, new Blob([this.text], { type: "text/x-python" }));
-    });
 
     document.addEventListener("visibilitychange", () => document.hidden && this.#saveCopy(), { signal });
     addEventListener("pagehide", () => this.#saveCopy(), { signal });
@@ -157,9 +180,8 @@ export class Workbench {
     document.addEventListener("progress:settled", onSettled, { signal });
 
     const onStorage = (event) => {
-      if (!this.#draft.isChangedBy(event)) return;
-      this.#hasConflict = this.#draft.stored !== this.text;
-      this.#updateControls();
+      if (this.#draft.isChangedBy(event)) this.#hasConflict = this.#draft.stored !== this.text;
+      this.#updateControls(); // Another tab may also have passed, or imported a pass.
     };
     addEventListener("storage", onStorage, { signal });
     document.addEventListener("progress:deleted", () => this.#forget(), { signal });
@@ -198,6 +220,7 @@ export class Workbench {
   #closeQuestions() {
     this.#hasConflict = false;
     this.#offer = null;
+    this.#passControls?.close();
     this.#updateControls();
     this.#updateEdited();
   }
@@ -229,6 +252,7 @@ export class Workbench {
 
   #ask(question, offer) {
     this.#offer = offer;
+    this.#passControls?.close();
     this.#part("offer-text").textContent = `${question} You can restore it afterward.`;
     this.#updateControls();
     this.#part("decline").focus();
@@ -252,6 +276,7 @@ export class Workbench {
     deleteTabDrafts();
     this.#draft.reload();
     this.#copy.forget();
+    this.#passes?.forget();
     this.#showDraft();
     this.#part("status").textContent = "Your code was deleted in another tab.";
   }
@@ -278,6 +303,7 @@ export class Workbench {
     }
     this.#part("offer").hidden = !this.#offer;
     this.#part("versions").hidden = !this.#offer?.hasChoice;
+    this.#passControls?.updateNotice(Boolean(this.#offer));
   }
 
   /** Show a message and focus it, because the button that the user pressed is about to be hidden. */

@@ -1,0 +1,216 @@
+"""The code that passed can always be restored and handed in."""
+
+import json
+
+import pytest
+from browser_helpers import PYTHON_TIMEOUT_MS, run_code, run_code_and_edit_it, write_code
+from playwright.sync_api import expect
+from saving_helpers import delete_progress, export_file, import_file, open_tab, saved, use_working_start
+
+from lessons.build_it.rounds import ROUNDS
+from lessons.catalog import exercises
+from lessons.catalog.excerpts import read_source
+
+SOLUTIONS = {round.number: read_source(f"build_it/versions/{round.solution}.py") for round in ROUNDS}
+ROUND_1 = "/build?round=1"
+
+
+def button(page, name):
+    return page.get_by_role("button", name=name, exact=True)
+
+
+def pass_with(page, code):
+    write_code(page, code)
+    run_code(page)
+
+
+def download(page, name="Download"):
+    with page.expect_download() as download:
+        button(page, name).click()
+    assert download.value.suggested_filename == "checkout.py"
+    return download.value.path().read_text(encoding="utf-8")
+
+
+def preview_all(page, label="Code that passed", preview="Preview of the code that passed"):
+    """Choose each entry of the open list in turn, and return the code that it shows."""
+    select = page.get_by_role("combobox", name=label)
+    shown = []
+    for index in range(select.locator("option").count()):
+        select.select_option(index=index)
+        shown.append(page.get_by_role("group", name=preview).text_content())
+    return shown
+
+
+def passes_on_server(page):
+    return [file["text"] for file in saved(page).get("code", []) if file["name"].startswith("passed/")]
+
+
+def import_pass(page, text):
+    """Import a pass under a name that is always the same, as if the file had been edited."""
+    code = [{"name": "passed/build-1/home/1700000000000.py", "text": text, "earlier": []}]
+    import_file(page, json.dumps({**saved(page), "code": code}).encode())
+    expect(page.locator(".notice.good")).to_be_visible()
+
+
+def test_a_pass_is_handed_in_after_the_next_round_breaks_it_and_the_storage_is_cleared(visit, violations):
+    page, _ = visit()
+    mine = f"{SOLUTIONS[3]}# ₦ mine\n"
+    page.goto("/build?round=3")
+    pass_with(page, mine)
+    expect(page.get_by_test_id("pass-notice")).to_be_hidden()
+    page.locator("#result").get_by_role("link", name="Round 4").click()
+    expect(page.locator("#build-it")).to_have_attribute("data-round", "4")
+    write_code(page, "broken(")
+    assert download(page) == "broken("
+    expect(page.locator("p[data-status]")).to_contain_text("For the code that passed round 3, go to round 3.")
+    page.goto("/glossary")
+    saved(page)
+    page.evaluate("localStorage.clear()")
+
+    page.goto("/build?round=3")
+    expect(page.get_by_test_id("pass-notice")).to_contain_text("This isn't the code that passed round 3.")
+    assert violations(page) == []
+    button(page, "Download").click()
+    assert preview_all(page) == [mine]
+    assert violations(page) == []
+    assert download(page, "Download the code that passed") == mine
+    button(page, "Download").click()
+    assert download(page, "Download the editor's code") == "broken("
+
+    page.goto("/build?round=2")  # This round has no pass of its own.
+    button(page, "Restore the code that passed").click()
+    assert preview_all(page) == [mine]
+    button(page, "Replace").click()
+    expect(page.get_by_test_id("pass-notice")).to_be_hidden()
+    assert download(page) == mine
+    button(page, "Restore draft").click()
+    button(page, "Replace").click()
+    expect(page.locator("textarea")).to_have_value("broken(")
+
+    use_working_start(page, 4)
+    page.goto("/build?round=3")
+    button(page, "Download").click()
+    assert download(page, "Download the code that passed") == mine
+
+
+def test_two_learners_on_one_browser_each_keep_their_pass(visit):
+    page, _ = visit()
+    first, second = (f"{SOLUTIONS[1]}# {name}\n" for name in ("first", "second"))
+    page.goto(ROUND_1)
+    pass_with(page, first)
+    saved(page)
+    cookies = page.context.cookies()
+    page.context.clear_cookies()
+
+    page.goto(ROUND_1)
+    assert passes_on_server(page) == []
+    run_code(page)  # The first learner's code is still in the editor.
+    pass_with(page, second)
+    assert passes_on_server(page) == [second]
+    button(page, "Download").click()
+    assert preview_all(page) == [second, first]
+
+    page.goto("/glossary")
+    saved(page)
+    page.context.clear_cookies()
+    page.context.add_cookies(cookies)
+    page.goto(ROUND_1)
+    assert passes_on_server(page) == [first]
+    expect(page.get_by_test_id("pass-notice")).to_contain_text("Other code has also passed round 1.")
+    button(page, "Download").click()
+    assert download(page, "Download the code that passed") == first
+    button(page, "Download").click()
+    assert preview_all(page) == [first, second]
+    assert download(page, "Download the code that passed") == second
+
+
+def test_an_exercise_keeps_the_text_that_was_checked_and_our_solution_does_not_replace_it(visit):
+    page, _ = visit()
+    solution = next(each.code.solution for each in exercises.exercises() if each.slug == "full-jitter")
+    older, newer = f"{solution}# older\n", f"{solution}# newer\n"
+    page.goto("/practice/full-jitter")
+    pass_with(page, older)
+    write_code(page, newer)
+    run_code_and_edit_it(page)
+    expect(page.locator("[data-outcome]")).to_be_attached(timeout=PYTHON_TIMEOUT_MS)
+    expect(page.get_by_test_id("pass-notice")).to_contain_text("This isn't the code that passed this exercise.")
+    pass_with(page, solution)
+    pass_with(page, "fails = 1")
+
+    assert passes_on_server(page) == [newer]
+    button(page, "Restore the code that passed").click()
+    assert preview_all(page) == [newer]
+    button(page, "Replace").click()
+    expect(page.locator("textarea")).to_have_value(newer)
+    button(page, "Restore draft").click()
+    assert older in preview_all(page, "Earlier drafts", "Preview of the draft")
+
+
+def test_download_says_first_that_a_tick_has_no_code(visit):
+    page, _ = visit()
+    page.request.post("/progress/solved/build-1")
+    page.goto(ROUND_1)
+    write_code(page, "mine = 1")
+
+    button(page, "Download").click()
+
+    expect(page.get_by_test_id("pass-question")).to_contain_text("You passed round 1, but that code isn't stored")
+    page.keyboard.press("Enter")
+    expect(button(page, "Download")).to_be_focused()
+    expect(page.get_by_test_id("pass-question")).to_be_hidden()
+    page.keyboard.press("Enter")
+    assert download(page, "Download the editor's code") == "mine = 1"
+
+
+def test_imported_passes_are_all_kept_and_exported_but_not_sent_and_go_with_the_progress(visit):
+    page, _ = visit()
+    import_pass(page, "first = 1")
+    import_pass(page, "second = 1")
+    elsewhere, _ = visit()
+    import_file(elsewhere, export_file(page))
+    expect(elsewhere.locator(".notice.good")).to_contain_text(
+        "imported. 2 copies of code that passed a round or an exercise were added."
+    )
+
+    elsewhere.goto(ROUND_1)
+    button(elsewhere, "Restore the code that passed").click()
+    assert preview_all(elsewhere) == ["first = 1", "second = 1"]
+    assert passes_on_server(elsewhere) == []
+
+    delete_progress(open_tab(elsewhere, "/glossary"))
+    expect(elsewhere.get_by_test_id("pass-question")).to_be_hidden()
+    expect(elsewhere.get_by_test_id("pass-notice")).to_be_hidden()
+    assert elsewhere.evaluate("Object.keys(localStorage)") == []
+
+
+def test_a_pass_lasts_without_storage(visit):
+    page, _ = visit()
+    page.context.add_init_script("Storage.prototype.setItem = () => { throw new Error('full'); }")
+    mine = f"{SOLUTIONS[1]}# mine\n"
+    page.goto(ROUND_1)
+    with page.expect_response("**/progress/solved/build-1", timeout=PYTHON_TIMEOUT_MS):
+        pass_with(page, mine)
+
+    page.reload()
+    write_code(page, "broken(")
+
+    button(page, "Download").click()
+    assert download(page, "Download the code that passed") == mine
+
+
+@pytest.mark.parametrize(
+    ("before", "unit"),
+    [("", "\t"), ("", "  "), ("", "    "), ("def first():\n    pass\n\n", "\t"), ('"""Notes:\n  one\n"""\n', "\t")],
+    ids=["tabs", "two spaces", "four spaces", "one pasted function", "docstring"],
+)
+def test_enter_and_tab_indent_as_the_code_does(visit, before, unit):
+    page, _ = visit()
+    page.goto(ROUND_1)
+    pasted = f"{before}def worker(db):  # Mine\n\n{unit}job = 1"
+    write_code(page, pasted)
+
+    page.keyboard.type("\nif job:\nx = 1\n")
+    page.keyboard.press("Shift+Tab")
+    page.keyboard.type("y = 1")
+
+    expect(page.locator("textarea")).to_have_value(f"{pasted}\n{unit}if job:\n{unit * 2}x = 1\n{unit}y = 1")

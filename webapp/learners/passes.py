@@ -1,0 +1,58 @@
+"""The code that passed a round of Build it or an exercise. Either is a *task*, which its slug names.
+
+A task's passes are stored like an editor's copies, under a name of their own, so that no draft can push them out. The
+newest copy is the learner's pass, and its ID is when it passed, in milliseconds. The others are the passes that it
+replaced, which count as earlier drafts. static/js/python/pass-rules.js has the browser's rules.
+"""
+
+from dataclasses import dataclass
+from functools import cache
+
+from lessons.build_it.rounds import ROUNDS
+from lessons.catalog import excerpts, exercises
+
+ROUNDS_EDITOR = "build-it/checkout.py"
+
+
+@dataclass(frozen=True)
+class Task:
+    """Something that an editor's code can pass."""
+
+    slug: str
+    label: str
+    editor: str
+    our_texts: tuple[str, ...]
+    """The starting code and the solution."""
+
+    @property
+    def name(self) -> str:
+        """The name that the server stores this task's passes under."""
+        return f"passed/{self.slug}.py"
+
+    def name_pass(self, owner: str, copy_id: str) -> str:
+        """Return the name that one pass has in a browser and in a progress file. See `outbox` for `owner`."""
+        return f"passed/{self.slug}/{owner.partition('.')[2]}/{copy_id}.py"
+
+
+@cache
+def list_tasks() -> tuple[Task, ...]:
+    """Return every task. Code that passes one also passes the earlier tasks of its editor."""
+    tasks = []
+    for round in ROUNDS:
+        texts = tuple(excerpts.read_source(f"build_it/versions/{name}.py") for name in (round.start, round.solution))
+        tasks.append(Task(round.slug, f"round {round.number}", ROUNDS_EDITOR, texts))
+    for exercise in exercises.exercises():
+        if code := exercise.code:
+            editor = f"exercise/{exercise.slug}/exercise.py"
+            tasks.append(Task(exercise.slug, "this exercise", editor, (code.starter, code.solution)))
+    return tuple(tasks)
+
+
+def find_tasks(editor: str) -> list[Task]:
+    """Return an editor's tasks, in order. A review's or a quiz question's editor has none."""
+    return [task for task in list_tasks() if task.editor == editor]
+
+
+def is_pass(name: str) -> bool:
+    """Return whether the copies with this name are a task's passes."""
+    return any(task.name == name for task in list_tasks())
