@@ -119,7 +119,7 @@ def test_an_export_gets_its_marks_and_follows_the_rounds_that_are_set(open_page,
     wait_until_graded(page)
 
     page.evaluate(DROP, {"roster.csv": "name,email\nAda,ada@example.com\n"})
-    expect(page.locator("#gradebook-problem")).to_contain_text("roster.csv can't be filled")
+    expect(page.get_by_test_id("gradebook-problem")).to_contain_text("roster.csv can't be filled")
     with page.expect_file_chooser() as chooser:
         page.get_by_role("button", name="Choose the export").click()
     chooser.value.set_files(tmp_path / "marks.csv")
@@ -127,9 +127,9 @@ def test_an_export_gets_its_marks_and_follows_the_rounds_that_are_set(open_page,
     expect(page.get_by_label("Column to fill")).to_have_value("")
     fill_column(page, "Build it (71)")
 
-    expect(page.locator("#gradebook-summary")).to_contain_text("1 student gets a mark, and 2 are left for you")
-    expect(page.locator("#gradebook-marks").get_by_role("row").last).to_have_text("obiada (31)Obi, Adá2")
-    expect(page.locator("#gradebook-left").locator("tbody tr")).to_contain_text(
+    expect(page.get_by_test_id("gradebook-summary")).to_contain_text("1 student gets a mark, and 2 are left for you")
+    expect(page.get_by_test_id("gradebook-marks").get_by_role("row").last).to_have_text("obiada (31)Obi, Adá2")
+    expect(page.get_by_test_id("gradebook-left").locator("tbody tr")).to_contain_text(
         ["the same as our solution to round 1", "<b>Ojo</b>, Bola"]
     )
     assert violations(page) == []
@@ -137,7 +137,7 @@ def test_an_export_gets_its_marks_and_follows_the_rounds_that_are_set(open_page,
 
     page.get_by_label("Rounds set: 1 to").select_option("1")
     wait_until_graded(page)
-    expect(page.locator("#gradebook-problem")).to_contain_text("has a maximum of 2,00")
+    expect(page.get_by_test_id("gradebook-problem")).to_contain_text("has a maximum of 2,00")
     expect(page.get_by_role("button", name="Download the filled gradebook")).to_be_hidden()
     fill_column(page, "Quiz (70)")
     assert download_gradebook(page)[1] == export.replace("31;A;;", "31;A;1;").encode("utf-16")
