@@ -97,8 +97,9 @@ class Replacement:
             if unknown := named - numbers:
                 raise AnswerError(field, f"The new PDF has no page {min(unknown)}")
         hidden = {places[number] for number in self.left_out}.union(answers.leave_out) - {GONE}
-        if both := hidden & {places[number] for number in self.asked - self.left_out}:
-            raise AnswerError("places", f"New page {min(both)} can't be left out and also have your additions")
+        if old := min((number for number in self.asked - self.left_out if places[number] in hidden), default=0):
+            message = f"New page {places[old]} can't be left out and also have your additions to old page {old}"
+            raise AnswerError("places", message)
         shown = self.settled.union(placed, answers.show) - hidden
         if missing := numbers - shown - hidden:
             raise AnswerError("show", f"Choose Show or Leave out for new page {min(missing)}")
