@@ -1,6 +1,7 @@
 // @ts-check
 // Editing the plan's text for its author. The server works out each edit: see library/editing/slide_edits.py.
 
+import { announce } from "../lib/announcer.js";
 import { showStatus, UNREACHABLE } from "../lib/status.js";
 import { post } from "./requests.js";
 import { findChange, shift } from "./text-changes.js";
@@ -79,6 +80,8 @@ function showOffer(/** @type {Offer} */ { message, label, change, onAccept }) {
   find("#edit-offer span").textContent = message;
   offerButton.textContent = label;
   offerNotice.hidden = false;
+  showStatus(""); // On a phone, a message such as "Adding…" would cover the offer.
+  announce(message);
 }
 
 /** @type {(edit: Edit, movesCursor: boolean) => void} */
