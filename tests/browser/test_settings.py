@@ -153,7 +153,7 @@ def test_edits_survive_every_playback_control_and_the_end_of_the_stream(open_pag
 
     setting(page, "lease").fill("55s")
     choose_speed(page, "Fast")
-    expect(page.get_by_test_id("play")).to_have_text("Play again")
+    expect(page.get_by_test_id("play")).to_have_text("Play from start")
     assert "lease=55s" in play(page)
 
 
@@ -275,7 +275,7 @@ def test_the_mark_survives_the_end_of_a_stream(open_page):
 
     held[0].continue_()
 
-    expect(page.get_by_test_id("play")).to_have_text("Play again")
+    expect(page.get_by_test_id("play")).to_have_text("Play from start")
     expect_marks(page, ["lease"])
 
 
