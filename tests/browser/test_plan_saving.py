@@ -719,3 +719,21 @@ def test_a_presentation_whose_sign_in_has_run_out_asks_for_the_key_and_returns_t
     press(page, "Sign in")
 
     expect(page.locator("#position")).to_contain_text("3 of")
+
+
+def test_the_plan_editor_takes_no_sign_in_page_for_its_preview_its_runs_or_its_images(open_page):
+    page = open_page("/teach", intercept=True)
+    sign_in(page)
+    page.goto("/teach/plans/new")
+    page.route("**/teach/**", lambda route: route.fulfill(body="<h1>Guest Wi-Fi</h1>", content_type="text/html"))
+
+    page.locator("#plan").fill("# Queues\n")
+    expect(page.locator("#status")).to_contain_text("The preview can't be updated")
+
+    with page.expect_download():
+        page.get_by_text("Download", exact=True).click()
+    expect(page.locator("#status")).to_contain_text("this download has only the text")
+
+    page.get_by_role("button", name="Add a run", exact=True).click()
+    expect(page.locator("#run-picker")).to_contain_text("Can't reach the server")
+    expect(page.get_by_text("Guest Wi-Fi")).to_have_count(0)

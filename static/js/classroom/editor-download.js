@@ -20,7 +20,8 @@ async function fetchZip(text, url) {
   try {
     const response = await fetch(url, { method: "POST", body: toMultipart({ plan: text }), signal: request.signal });
     clearTimeout(timer); // A large zip may take much longer to arrive.
-    if (!response.ok) throw new Error(response.statusText);
+    // A Wi-Fi sign-in page can answer with status 200, but sends no file.
+    if (!response.ok || !response.headers.has("Content-Disposition")) throw new Error(response.statusText);
     return response.headers.get("Content-Type") === "application/zip" ? await response.blob() : null;
   } catch {
     showStatus("The server didn't send the images, so this download has only the text.");

@@ -29,7 +29,9 @@ export async function chooseRun(fields) {
   picker.showModal();
   if (list.querySelector("button")) return;
   const response = await fetch(list.dataset.url ?? "").catch(/** @returns {null} */ () => null);
-  if (response?.ok) list.innerHTML = await response.text();
+  const html = response?.ok ? await response.text() : "";
+  // A Wi-Fi sign-in page can answer with status 200.
+  if (html.includes("data-run=")) list.innerHTML = html;
   else showProblem(response?.status === 403 ? "Sign in on the Teach page in another tab first." : UNREACHABLE);
 }
 
