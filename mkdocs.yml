@@ -32,6 +32,7 @@ nav:
       - HTTP API: http-api.md
       - Page-level tests: page-tests.md
       - Python API: python-api.md
+      - Upgrading an early clone: early-clones.md
   - Development:
       - Architecture: architecture.md
       - Add a chapter: authoring.md
