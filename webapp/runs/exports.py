@@ -1,23 +1,19 @@
-"""Responses that send a run as text, as JSON or as a stream of server-sent events."""
+"""Responses that send a run as text or as JSON."""
 
 import json
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from itertools import islice
 
-from flask import Response, copy_current_request_context, jsonify, request
+from flask import Response, jsonify, request
 from werkzeug.exceptions import BadRequest
 
 from lessons.authoring.scenario import Run
-from webapp.http import sse
 from webapp.http.limits import take_turn
 from webapp.http.rate_limit import client_network
 from webapp.http.validation import validate_choice
 from webapp.stage import export
-from webapp.stage.svg import LAYOUTS
-from webapp.stage.templating import render, render_path
-from webapp.stage.view_state import MAX_EXPORT_STEPS, Playback, ViewState
+from webapp.stage.view_state import MAX_EXPORT_STEPS, ViewState
 
-MAX_HELD_STEPS = 1_000
 EXPORT_STEPS_PER_TURN = 50
 
 
@@ -38,30 +34,6 @@ def send_json(view: ViewState) -> Response:
     data = export.step_data(view.run, step, changes)
     outcome = {"status": view.outcome.status, "label": view.outcome.label}
     return jsonify({**data, "outcome": outcome, "state": export.state_data(view.moment.state)})
-
-
-def play(load_view: Callable[[], Playback], step_template: str, stage_template: str) -> Response:
-    """Stream a run from the view's step. Each event renders `step_template`, and the last redraws the whole stage.
-
-    `load_view` parses the request, and must accept the `layout` field. Both templates are paths in templates/.
-    """
-    layout = validate_choice("layout", LAYOUTS)
-    layouts = (layout,) if layout else LAYOUTS
-    view = load_view()
-    end = view.end_of_playback
-    # The cache can't free a run while a view refers to it, and a stream can stay open for minutes. So the stream
-    # holds on to the view only if the run is small. It looks a large run up again for every event.
-    small_view = view if view.recorded_steps <= MAX_HELD_STEPS else None
-    reload_view = copy_current_request_context(load_view)
-
-    def render_event(number: int) -> str:
-        view = small_view or reload_view()
-        if number < end:
-            return render_path(step_template, view=view.at(number), start=view.step, layouts=layouts)
-        paused = view.at(number, playing=False, stop_at=None)
-        return render("_final_event.html", view=paused, stage=render_path(stage_template, view=paused))
-
-    return sse.play(view.step, view.play_stops, view.first_duration_ms, render_event, view.durations_ms)
 
 
 def _json_chunks(run: Run) -> Iterator[str]:

@@ -14,6 +14,7 @@ from webapp.extras.real_queues.comparison import RealComparisonView
 from webapp.extras.real_queues.query import find_real_case, parse_real_comparison_query, parse_recording_query
 from webapp.runs import exports
 from webapp.runs.responses import stage_page
+from webapp.runs.streaming import stream_run
 from webapp.stage import highlight
 from webapp.stage.view_state import ViewState
 
@@ -50,7 +51,7 @@ def comparison_stream(system: str, name: str) -> Response:
     def load_view() -> RealComparisonView:
         return parse_real_comparison_query(system, name, extra=("layout",))
 
-    return exports.play(load_view, "stage/_sides_event.html", COMPARISON_STAGE)
+    return stream_run(load_view, "stage/_sides_event.html", COMPARISON_STAGE)
 
 
 @bp.get("/<system>/<name>/recording/stream")
@@ -58,7 +59,7 @@ def stream(system: str, name: str) -> Response:
     def load_view() -> ViewState:
         return parse_recording_query(system, name, extra=("layout",))
 
-    return exports.play(load_view, "stage/_step_event.html", "stage/stage.html")
+    return stream_run(load_view, "stage/_step_event.html", "stage/stage.html")
 
 
 @bp.get("/<system>/<name>/recording/run.txt")
