@@ -76,17 +76,22 @@ def test_a_goal_reached_by_hand_agrees_with_the_outcome(presses):
         ("claim.B ack.A fail.B", True),
         ("claim.B ack.A crash.B", True),
         ("claim.B crash.B ack.A", True),
+        ("claim.B fail.B ack.A", True),
+        ("claim.B wait.30s ack.A fail.B", True),
+        ("claim.B crash.B wait.30s ack.A", True),
         ("send.A claim.B ack.A fail.B", False),
         ("claim.B ack.A send.B fail.B", False),
-        ("claim.B ack.A ack.B", False),
+        ("claim.B ack.B ack.A", False),
         ("ack.A", False),
     ],
 )
-def test_a_late_ack_counts_only_if_nothing_was_sent_and_the_other_worker_failed(ending, counts):
+def test_a_late_ack_counts_only_if_nothing_was_sent_and_the_job_had_gone_to_the_other_worker(ending, counts):
     ops = f"enqueue claim.A wait.30s {ending}"
 
     assert ("late-ack-loses-a-job" in reached(ops)) is counts
     assert ("late-ack-refused" in reached(ops, "hardened")) is counts
+    if counts:
+        assert "Use the hardened queue" in [action.label for action in BY_HAND.actions(BY_HAND.play(ops=ops).end)]
 
 
 def test_a_job_that_a_late_failure_brought_back_did_not_come_back_after_its_crash():
