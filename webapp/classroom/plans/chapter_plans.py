@@ -34,7 +34,9 @@ MAX_WORK_GOALS = 4
 MAX_CODE_LINES = 14  # A scene's listings share one slide if they have at most this many lines in total.
 LINK = re.compile(r"\[([^\]]*)\]\(([^)]*)\)")
 # A sentence with one of these phrases is about the chapter's page, so it's left out of the speaker notes.
-PAGE_CONTROLS = re.compile("Press Play|the Play button|play on|(?:under|below) the diagram|as you read")
+PAGE_CONTROLS = re.compile(
+    "Press Play|the Play button|play on|(?:under|below) the diagram|as you read|Select a link|puzzle below|by hand"
+)
 MARKDOWN_MARKS = re.compile(r"[*`]|^> ?")  # Emphasis, code and the start of a block quote.
 SPACE_BETWEEN_SENTENCES = re.compile(r"(?<=[.?]) (?=[A-Z])")
 LONG_FENCE = "~" * 8  # It can hold a list that has fences of its own.
@@ -61,6 +63,11 @@ def write_plan(chapter: Chapter) -> str:
 def _write_scene(chapter: Chapter, scene: Scene, previous: Scene | None) -> Iterator[str]:
     """Yield a scene's items. `previous` is the scene just before it, if that ran the same scenario."""
     blocks = scene.blocks
+    if _ends_with_its_code(scene):  # The class watches the run first, and then reads the code that explains it.
+        *story, lead_in, quote = _without_blanks(blocks)
+        yield _write_item(SCENE_MINUTES, scene.title, _to_notes(story), scene.slide, _write_run(scene))
+        yield from _write_code(scene.title, [_read_quote(quote.argument, chapter)], _to_notes([lead_in]))
+        return
     quotes = [block for block in blocks if block.is_directive("code")]
     if quotes:
         introduction = blocks[: blocks.index(quotes[0])]
@@ -90,6 +97,17 @@ def _write_scene(chapter: Chapter, scene: Scene, previous: Scene | None) -> Iter
         yield _write_item(SCENE_MINUTES, scene.title, notes, screen, _write_run(scene))
     if scene.goals:
         yield from _write_work_period(scene, notes, idea)
+
+
+def _ends_with_its_code(scene: Scene) -> bool:
+    """Return whether a scene's text follows its run, and then ends by introducing its only listing."""
+    blocks = _without_blanks(scene.blocks)
+    directives = [block for block in blocks if block.is_directive("code", "goals", "crash-here", "question")]
+    return directives == [blocks[-1]] and blocks[-1].is_directive("code") and bool(_linked_steps(blocks[:-2], scene))
+
+
+def _without_blanks(blocks: Sequence[Block]) -> list[Block]:
+    return [block for block in blocks if block.kind != "blank"]
 
 
 def _read_quote(argument: str, chapter: Chapter) -> str:
