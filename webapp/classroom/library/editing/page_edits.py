@@ -55,11 +55,6 @@ class _Pdf:
         return pdf_stops.write(self.head, stops or list(self.stops.values()), self.tail, self.source)
 
 
-def join_ranges(draft: Draft, index: int) -> str:
-    """Return a draft's text with the PDF at `index` in as few ranges as possible. The caller must check its slides."""
-    return _Pdf(draft, index).write()
-
-
 def leave_out(draft: Draft, index: int) -> Edit:
     """Return the edit that takes the page at `index` out of the plan. The slides after it stay."""
     pdf = _Pdf(draft, index)
@@ -67,7 +62,8 @@ def leave_out(draft: Draft, index: int) -> Edit:
     if not stop:
         raise EditError("Only a page of a PDF can be left out")
     if _has_own(draft.slides[index]):
-        raise EditError(f"Page {stop.number} has its own notes or question. Delete or move those in the text first")
+        remedy = "First use Move or Delete the question, or delete the notes in the text"
+        raise EditError(f"Page {stop.number} has its own notes or question. {remedy}")
     if len(pdf.stops) == 1:
         raise EditError("This is the only page that the plan shows of its PDF. To remove the PDF, delete its line")
     expected = list(draft.slides)

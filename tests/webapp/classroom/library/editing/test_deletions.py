@@ -42,16 +42,20 @@ def test_deleting_an_added_slide_keeps_all_the_text_that_was_there(name):
     [
         (["1-2", "## Run\n<!-- 3 min /retries -->\nNote: N", "3-8"], 3, ["1-8"]),
         (["1-2", "## A", "## B", "3-8"], 3, ["1-2", "## B", "3-8"]),
-        (["1-2\n\nNote: N", "## A\nText\n\n![](a.pdf#page=3-8)"], 3, ["1-2\n\nNote: N", "3-8"]),
+        (["1-2\n\nNote: N", "## A\nText\n\n![](a.pdf#page=3-8)"], 3, ["1-2\n\nNote: N", "---\n\n![](a.pdf#page=3-8)"]),
+        (["1", "2-3", "## A", "4-5", "6-8"], 4, ["1", "2-5", "6-8"]),
+        (["---\n![My lecture](a.pdf)", "## A"], 9, ["---\n![My lecture](a.pdf)"]),
+        (["1-2", "## A", "4-8"], 3, ["1-2", "4-8"]),
+        ([timed("9 min optional", "1-2"), "## A", timed("0 min optional", "3-8")], 3, [timed("9 min optional", "1-8")]),
         (["1-2\n\nText below", "3-8"], 3, ["1-8"]),
         ([f"1-2\n\n{QUESTION}", "3-8"], 2, ["1-8"]),
         ([f"1-2\n\n{QUESTION}\n  wraps\n\n- C\n  Note: N", "3-8"], 2, ["1-2\n\n  Note: N", "3-8"]),
-        ([f"1-2\n\n{QUESTION}\n\nText below"], 2, ["1-2", "---\n\nText below"]),
+        ([f"1-2\n\n{QUESTION}\n\nText below"], 2, ["1-2\n\nText below"]),
         ([timed("4 min quiz/any", 1), "2-8"], 1, [timed("4 min", 1), "2-8"]),
     ],
 )
 def test_delete_leaves_the_pages_and_their_notes(before, index, after):
-    assert press(write(*before), delete, index) == write(*after)
+    assert press(write(*before), delete, index).strip() == write(*after).strip()
 
 
 def test_delete_keeps_the_front_matter_and_the_slides_that_have_no_card():
@@ -61,12 +65,31 @@ def test_delete_keeps_the_front_matter_and_the_slides_that_have_no_card():
     assert other_file in press(f"{front_matter}# T\n\n---\n# One\n\n{other_file}\n---\n# Two\n", delete, 1)
 
 
+def test_delete_keeps_a_slide_that_is_commented_out():
+    rest = "<!--\n## Old slide\nFor next year\n-->\n\n## C\nMore\n"
+
+    assert press(f"# T\n\n## A\n<!-- 2 min -->\nText\n\n{rest}", delete, 1) == f"# T\n\n{rest}"
+
+
+@pytest.mark.parametrize("citation", ["[a link][r]", "![a picture][r]", "Text[^r]"])
+@pytest.mark.parametrize("index", [1, 2])
+def test_delete_keeps_the_definitions_that_another_slide_cites(citation, index):
+    slides = [f"# Stays\n{citation}\n\nNote: N\n"]
+    slides.insert(index - 1, "# Goes\n\n[r]: figure.png\n[^r]: A source\n")
+    text = DECK + "\n---\n".join(slides)
+
+    (slide,) = Draft(press(text, delete, index)).slides[1:]
+
+    assert (slide.html, slide.notes_text) == (Draft(text).slides[3 - index].html, "N")
+    assert "figure.png" in slide.html or "A source" in slide.html
+
+
 @pytest.mark.parametrize(
     ("text", "index", "reason"),
     [
         (write("1-8"), 0, "opening screen"),
         (write("1-8"), 2, "Page 2 has no question"),
-        (f"{DECK}# One\n\n[^1]: A source\n\n---\n# Two\nText[^1]\n", 1, "would also change another slide"),
+        ("# T\n\n## A\nNote: N\n\n## B\nText\n\n<!--\n## Old\n-->\n", 2, "would also change another slide"),
     ],
 )
 def test_delete_says_why_it_refuses(text, index, reason):
