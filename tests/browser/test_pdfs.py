@@ -1,5 +1,7 @@
 """Teaching from a PDF, from its upload to the projector."""
 
+import re
+
 import pytest
 from browser_helpers import INSTRUCTOR_KEY, PROJECTOR
 from playwright.sync_api import expect
@@ -63,6 +65,8 @@ def test_pdf_gets_a_question_and_notes_between_its_pages_and_is_replaced(open_pa
     new_text = text.input_value()
     page.keyboard.press("Control+z")
     expect(text).to_have_value(first_text)
+    expect(page.get_by_role("button", name="Restore the earlier text")).to_be_hidden()
+    assert text.evaluate("text => text.selectionStart === text.selectionEnd")
     page.keyboard.press("Control+Shift+z")
     expect(text).to_have_value(new_text)
     page.get_by_role("button", name="Restore the earlier text").click()
@@ -108,15 +112,63 @@ def test_left_out_page_returns_only_with_an_answer(open_page):
         page.get_by_role("button", name="Replace the PDF").click()
     chooser.value.set_files(as_file("Exercise", "Hint", "Answer", "Summary", "Homework"))
     dialog = page.get_by_role("dialog", name="Replace the PDF")
-    expect(dialog).to_contain_text("5 pages need an answer", timeout=30_000)
+    expect(dialog).to_contain_text("3 pages need an answer", timeout=30_000)
 
     dialog.get_by_label("New number of page 2").fill("3")
     expect(dialog.get_by_role("group", name="Page 2 is left out").get_by_alt_text("Answer")).to_be_visible()
     expect(dialog.get_by_role("group", name="New page").locator("legend")).to_have_text(
-        [f"New page {number}" for number in (1, 2, 4, 5)]
+        [f"New page {number}" for number in (2, 5)]
     )
     dialog.get_by_role("group", name="New page 5").get_by_label("Leave out").check()
     dialog.get_by_role("button", name="Show the rest").click()
     dialog.get_by_role("button", name="Confirm").click()
 
     expect(page.locator("li[data-page] h2")).to_have_text(["Page 1 · Exercise", "Page 2 · Hint", "Page 4 · Summary"])
+
+
+def test_page_with_additions_can_be_kept_out_and_no_slip_loses_the_answers(open_page):
+    page = open_page("/teach", errors=("status of 400",))
+    page.request.post("/teach/sign-in", form={"key": INSTRUCTOR_KEY})
+    page.reload()
+    exercise = "Exercise\nHow many workers does the shop need"
+    page.get_by_label("Plan file").set_input_files(as_file("Intro", exercise, "Solution\nTwenty"))
+    page.get_by_role("button", name="Upload").click()
+    text = page.locator("#plan")
+    source = re.search(r"\((.*)#", text.input_value())[1]
+    first_text = f"# T\n\n---\n![]({source}#page=1-2)\n\nNote: Wait"
+    text.fill(first_text)
+    expect(page.get_by_role("button", name="Put back")).to_be_visible()
+    with page.expect_file_chooser() as chooser:
+        page.get_by_role("button", name="Replace the PDF").click()
+    chooser.value.set_files(as_file("Intro", f"{exercise}\nTwenty"))
+    dialog = page.get_by_role("dialog", name="Replace the PDF")
+    noted, solution = (dialog.get_by_role("group", name=name) for name in ("Page 2 has", "Page 3 is left out"))
+    expect(noted).to_contain_text("may now have something that you left out", timeout=30_000)
+
+    noted.get_by_label("It's now page").check()
+    solution.get_by_label("It's now page").check()
+    dialog.get_by_role("button", name="Confirm").click()
+    expect(dialog.get_by_role("alert")).to_contain_text("To show it, choose “It's gone” for old page 3")
+    expect(noted.get_by_label("It's now page")).to_be_focused()
+
+    noted.get_by_label("Leave the new page out").check()
+    solution.get_by_label("New number").fill("1")
+    with page.expect_request("**/replace-pdf*") as request:
+        page.keyboard.press("Enter")
+        for _ in range(2):
+            with page.expect_event("dialog") as question:
+                page.once("dialog", lambda question: question.dismiss())
+                page.keyboard.press("Escape")
+            assert "Discard your answers" in question.value.message
+        solution.get_by_label("New number").fill("")
+        solution.get_by_label("It's gone").check()
+        dialog.get_by_role("button", name="Confirm").click()
+    assert "2:0 3:0" in request.value.post_data
+
+    expect(page.locator("li[data-page] h2")).to_have_text(["Page 1 · Intro"])
+    expect(page.locator(".preview-notes")).to_contain_text("Wait")
+    new_text = text.input_value()
+    page.get_by_role("button", name="Restore the earlier text").click()
+    expect(text).to_have_value(first_text)
+    page.keyboard.press("Control+z")
+    expect(text).to_have_value(new_text)

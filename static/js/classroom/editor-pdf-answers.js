@@ -9,15 +9,14 @@ const list = (/** @type {string} */ selector) =>
   /** @type {HTMLFieldSetElement[]} */ ([...dialog.querySelectorAll(selector)]);
 const readChoice = (/** @type {Element} */ question) => find(":checked", question)?.value;
 const listUnanswered = () => list("fieldset:enabled").filter((question) => !readChoice(question));
+const readNumber = (/** @type {Element} */ pair) => find("[type=number]", pair).valueAsNumber;
+/** @type {(selector: string, choice: string) => HTMLFieldSetElement[]} */
+const listAnswered = (selector, choice) => list(selector).filter((question) => readChoice(question) === choice);
+let hasAnswered = false;
 
-/** Return the new number of an old page. Until that is answered, it's the number of the page beside it. */
-function readPlace(/** @type {Element} */ pair) {
-  return readChoice(pair) === "gone" ? GONE : find("[type=number]", pair).valueAsNumber;
-}
-
-/** Ask about each new page that is neither settled nor an old page's successor. */
+/** Ask about each new page that is neither settled nor beside an old page that may have become it. */
 function askAboutOtherPages() {
-  const places = list("[data-old]").map(readPlace);
+  const places = list("[data-old]").flatMap((pair) => (readChoice(pair) === "gone" ? [] : [readNumber(pair)]));
   for (const page of list("[data-new]")) {
     const needsNoAnswer = "settled" in page.dataset || places.includes(Number(page.dataset.new));
     page.hidden = needsNoAnswer && readChoice(page) !== "leave-out"; // No other answer overrules that one.
@@ -43,6 +42,7 @@ function showSuccessor(pair, number) {
 /** Open the dialog with the questions that the server has rendered. */
 export function ask(/** @type {string} */ html) {
   dialog.innerHTML = html;
+  hasAnswered = false;
   askAboutOtherPages();
   countAnswers();
   dialog.showModal();
@@ -51,27 +51,38 @@ export function ask(/** @type {string} */ html) {
 /** Return the fields that confirm the replacement. */
 export function readAnswers() {
   const listPages = (/** @type {string} */ choice) =>
-    list("[data-new]:enabled").flatMap((page) => (readChoice(page) === choice ? [page.dataset.new] : []));
+    listAnswered("[data-new]:enabled", choice).map((page) => page.dataset.new);
+  // If an old page's successor is left out, its additions go where a gone page's do.
+  const readPlace = (/** @type {Element} */ pair) => (readChoice(pair) === "page" ? readNumber(pair) : GONE);
   const places = list("[data-old]").map((pair) => `${pair.dataset.old}:${readPlace(pair)}`);
   return {
     new_pdf: find("#pdf-answers").dataset.newPdf,
     places: places.join(" "),
     show: listPages("show").join(" "),
-    leave_out: listPages("leave-out").join(" "),
+    leave_out: [...listPages("leave-out"), ...listAnswered("[data-old]", "leave-out").map(readNumber)].join(" "),
   };
 }
 
-/** Say why the server refused the answers. An empty message removes that. */
-export function showRefusal(/** @type {string} */ message) {
+/**
+ * Say why the server refused the answers, and go to the old page that it's about. An empty message removes that.
+ * @param {string} message
+ * @param {number | null} [oldPage]
+ */
+export function showRefusal(message, oldPage) {
   Object.assign(find("#pdf-refusal"), { textContent: message, hidden: !message });
+  if (oldPage) find(`[data-old="${oldPage}"] :checked`).focus();
 }
 
 dialog.addEventListener("input", (event) => {
   const input = /** @type {HTMLInputElement} */ (event.target);
   const pair = input.closest("[data-old]");
+  hasAnswered = true;
   if (pair && input.type === "number") {
-    find("[value=page]", pair).checked = true;
+    if (readChoice(pair) !== "leave-out") find("[value=page]", pair).checked = true;
     showSuccessor(pair, input.valueAsNumber);
+  } else if (pair) {
+    // An answer is about the page in the picture. A number that names no page would block Confirm.
+    find("[type=number]", pair).value = find("[data-successor] span", pair).textContent ?? "";
   }
   if (pair) askAboutOtherPages();
   countAnswers();
@@ -80,8 +91,19 @@ dialog.addEventListener("input", (event) => {
 
 dialog.addEventListener("click", (event) => {
   if (event.target !== find("#pdf-show-rest")) return;
+  hasAnswered = true;
   for (const page of listUnanswered().filter((question) => question.dataset.new)) {
     find("[value=show]", page).checked = true;
   }
   countAnswers();
+});
+
+// The dialog's "cancel" event won't do for Escape, because Chromium ignores a second refusal in a row.
+document.addEventListener("keydown", (event) => {
+  if (!dialog.open) return;
+  const isInNumber = /** @type {Element} */ (event.target).matches("[type=number]");
+  if (event.key === "Enter" && isInNumber) event.preventDefault();
+  if (event.key !== "Escape" || !hasAnswered) return;
+  event.preventDefault();
+  if (confirm("Discard your answers, and keep the old PDF?")) dialog.close();
 });

@@ -51,11 +51,12 @@ async function confirmAnswers(form) {
   const response = await post(form.action, fields, CONFIRM_OPTIONS).catch(/** @returns {null} */ () => null);
   // The instructor may have canceled meanwhile, or changed an answer.
   if (!dialog.open || JSON.stringify(readAnswers()) !== JSON.stringify(answers) || !form.isConnected) return;
-  if (!response?.ok) return showRefusal(response?.data.message ?? UNREACHABLE);
+  if (!response?.ok) return showRefusal(response?.data.message ?? UNREACHABLE, response?.data.old_page);
   if (text.value !== comparedText) return showRefusal(TEXT_CHANGED);
   dialog.close();
   earlierText = comparedText;
-  newText = response.data.plan;
+  // Taking away a last line break is an edit of its own, which would make restoring the text two steps to undo.
+  newText = earlierText.endsWith("\n") ? response.data.plan : response.data.plan.trimEnd();
   setText(newText);
   notice.hidden = false;
 }
@@ -85,6 +86,14 @@ picker.addEventListener("change", async () => {
   progress.hidden = true;
   problem.hidden = !message;
   problem.textContent = `${message.replace(/\.$/, "")}.`;
+});
+
+// Undo and Redo take the notice along. Undo also selects the whole text, which the next key would replace.
+text.addEventListener("input", (event) => {
+  const isFromHistory = event instanceof InputEvent && event.inputType.startsWith("history");
+  if (!isFromHistory || !newText || ![earlierText, newText].includes(text.value)) return;
+  notice.hidden = text.value === earlierText;
+  text.setSelectionRange(0, 0);
 });
 
 notice.addEventListener("submit", (event) => {

@@ -1,12 +1,13 @@
 """Find what each page of a PDF has become in a new version of it.
 
 A match is *sure* if only those two pages have their picture, or if they share most of their words, and clearly more
-than either shares with another page. A page that may have taken over part of a left-out page is never sure.
+than either shares with another page. A shown page whose picture changed may have taken over part of a left-out page. So
+it's never sure if it's the nearest shown page on either side of one, or if it gained a word that one has.
 """
 
 import re
 from collections import Counter
-from collections.abc import Sequence, Set
+from collections.abc import Iterator, Sequence, Set
 from itertools import count
 from typing import NamedTuple
 
@@ -18,6 +19,7 @@ MIN_SHARE = 0.3
 SURE_SHARE = 0.6
 SURE_LEAD = 0.1
 ORDER_WEIGHT = 0.05  # Among pages that are alike, the shares of the pages around them decide.
+WORD = re.compile(r"\w+")
 
 Words = dict[int, set[str]]
 Shares = dict[int, dict[int, float]]
@@ -41,15 +43,33 @@ def match(old: Sequence[Page], new: Sequence[Page], left_out: Set[int]) -> dict[
             following = matches.get(number - 1, Match(0)).number + 1
             matches[number] = Match(likest if row[likest] >= MIN_SHARE else min(following, len(new)))
 
-    # A left-out page may have been merged into its neighbor, or copied onto any page.
-    neighbors = {number + step for number in left_out if not matches[number].is_sure for step in (-1, 1)}
-    shown = old_words.keys() - left_out
-    private_words = set().union(*(old_words[number] for number in left_out))
-    private_words.difference_update(*(old_words[number] for number in shown))
-    for number in shown:
-        if number in neighbors or private_words & new_words[matches[number].number]:
-            matches[number] = Match(matches[number].number)
-    return matches
+    return matches | {n: Match(matches[n].number) for n in _find_possible_leaks(old, new, left_out, matches)}
+
+
+def _find_possible_leaks(
+    old: Sequence[Page], new: Sequence[Page], left_out: Set[int], matches: dict[int, Match]
+) -> Iterator[int]:
+    """Yield the shown pages whose successors may have part of a left-out page."""
+    successors = {number: new[each.number - 1] for number, each in matches.items()}
+    gains = {number: _count_words(page) - _count_words(old[number - 1]) for number, page in successors.items()}
+    page_counts = Counter(word for gained in gains.values() for word in gained)
+    new_footer = Counter(word for word, page_count in page_counts.items() if _is_most(page_count, old))
+    left_out_words = {word for number in left_out for word in _count_words(old[number - 1])}
+    for number in matches.keys() - left_out:
+        has_changed = successors[number].image_id != old[number - 1].image_id
+        is_neighbor = number - 1 in left_out or number + 1 in left_out
+        if has_changed and (is_neighbor or left_out_words.intersection(gains[number] - new_footer)):
+            yield number
+
+
+def _is_most(page_count: int, pages: Sequence[Page]) -> bool:
+    return page_count > max(len(pages) / 2, 2)
+
+
+def _count_words(page: Page) -> Counter[str]:
+    """Count all of a page's words and numbers. An answer may repeat an option, or look like a page number."""
+    yield_to_others()
+    return Counter(WORD.findall(page.text.casefold()))
 
 
 def _match_pictures(old: Sequence[Page], new: Sequence[Page]) -> dict[int, Match]:
@@ -116,9 +136,9 @@ def _read_words(pages: Sequence[Page]) -> Words:
     """Return each page's words by its number, without page numbers, and without footers: lines that most pages have."""
     texts = [_read_lines(page) for page in pages]
     counts = Counter(letters for lines in texts for letters in lines)
-    most = max(len(pages) / 2, 2)
+    footers = {letters for letters, page_count in counts.items() if _is_most(page_count, pages)}
     return {
-        number: set().union(*(words for letters, words in lines.items() if letters and counts[letters] <= most))
+        number: set().union(*(words for letters, words in lines.items() if letters and letters not in footers))
         for number, lines in enumerate(texts, 1)
     }
 
@@ -128,5 +148,5 @@ def _read_lines(page: Page) -> dict[str, set[str]]:
     yield_to_others()
     lines: dict[str, set[str]] = {}
     for line in page.text.casefold().split("\n"):
-        lines.setdefault("".join(filter(str.isalpha, line)), set()).update(re.findall(r"\w+", line))
+        lines.setdefault("".join(filter(str.isalpha, line)), set()).update(WORD.findall(line))
     return lines

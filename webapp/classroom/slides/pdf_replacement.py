@@ -7,7 +7,9 @@ import re
 from collections import Counter
 from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass, replace
-from itertools import pairwise
+from functools import reduce
+from itertools import groupby, pairwise, zip_longest
+from operator import attrgetter
 
 from webapp.classroom.slides import page_matching, pdf_stops
 from webapp.classroom.slides.page_matching import Match
@@ -25,11 +27,14 @@ UNSAFE = (
 
 
 class AnswerError(ValueError):
-    """The answers can't be used. The message says why, and `field` names the part of `Answers` to change."""
+    """The answers can't be used. The message says why.
 
-    def __init__(self, field: str, message: str) -> None:
+    `field` names the part of `Answers` to change, and `old_page` is the page whose answer to look at first, if any.
+    """
+
+    def __init__(self, field: str, message: str, old_page: int | None = None) -> None:
         super().__init__(message)
-        self.field = field
+        self.field, self.old_page = field, old_page
 
 
 @dataclass(frozen=True)
@@ -64,23 +69,14 @@ class Replacement:
         """Return the plan's text with the pages of the new PDF, whose path is `source`. Raises AnswerError."""
         shown = self._decide(answers)
         places = self._locate(answers.places)
-        stops = [replace(stop, needs_check=False) for stop in self._stops]
-        was_in_order = all(first.number < second.number for first, second in pairwise(stops))
-        start = Stop(0)  # It collects what was added to gone pages that have no page before them.
-        kept = [start]
-        for stop, following in pairwise([*stops, Stop(0)]):
-            if places.get(stop.number) in shown:
-                kept.append(replace(stop, number=places[stop.number]))
-                continue
-            if stop.directive and following.directive == stop.shared:  # It has the minutes of its whole range.
-                following.directive = replace(stop.directive, question="")
-                stop.directive = replace(stop.directive, minutes=0)
-            _hand_over(stop, kept[-1])
-        placed = _sort(kept[1:]) if was_in_order else kept[1:]
-        for number in sorted(shown - {stop.number for stop in placed}):
-            pdf_stops.insert(placed, number)
-        _hand_over(replace(start, after=[]), placed[0])
-        text = pdf_stops.write(join(self._head, start.after), placed, self._tail, source)
+        before_first, stops = _renumber(self._stops, {old: new for old, new in places.items() if new in shown})
+        was_in_order = all(first.number < second.number for first, second in pairwise(self._stops))
+        if was_in_order:
+            stops = _sort(stops)
+        for number in sorted(shown - {stop.number for stop in stops}):
+            pdf_stops.insert(stops, number)
+        _hand_over_notes(before_first, stops[0])
+        text = pdf_stops.write(join(self._head, before_first.after), stops, self._tail, source)
         if _take_stock(self.text) - _take_stock(text):
             raise AnswerError("places", UNSAFE)
         return text
@@ -98,14 +94,23 @@ class Replacement:
                 raise AnswerError(field, f"The new PDF has no page {min(unknown)}")
         hidden = {places[number] for number in self.left_out}.union(answers.leave_out) - {GONE}
         if old := min((number for number in self.asked - self.left_out if places[number] in hidden), default=0):
-            message = f"New page {places[old]} can't be left out and also have your additions to old page {old}"
-            raise AnswerError("places", message)
+            raise self._explain_conflict(old, places)
         shown = self.settled.union(placed, answers.show) - hidden
         if missing := numbers - shown - hidden:
             raise AnswerError("show", f"Choose Show or Leave out for new page {min(missing)}")
         if not shown:
             raise AnswerError("show", "The plan must show at least one page of the PDF")
         return shown
+
+    def _explain_conflict(self, old: int, places: Mapping[int, int]) -> AnswerError:
+        """Return the error for an old page with additions, whose new page another answer leaves out."""
+        causes = [f"old page {number}" for number in sorted(self.left_out) if places[number] == places[old]]
+        remedy = f"choose “It's gone” for {' and '.join(causes)}" if causes else "change the answer that leaves it out"
+        message = (
+            f"New page {places[old]} can't be left out and also have your additions to old page {old}. "
+            f"To show it, {remedy}. To keep it out, choose “It's gone” for old page {old}"
+        )
+        return AnswerError("places", message, old)
 
     def _locate(self, answered: Mapping[int, int]) -> dict[int, int]:
         """Return the old pages' new numbers. A guess counts only if it lies between the pages that are known."""
@@ -120,33 +125,63 @@ class Replacement:
         return places
 
 
+def _renumber(old_stops: list[Stop], places: Mapping[int, int]) -> tuple[Stop, list[Stop]]:
+    """Return copies of the stops that have a place, with their new numbers. The others are gone.
+
+    What was added to a gone page goes to the page before it. The first result collects it where there is no such page.
+    """
+    stops = [replace(stop, needs_check=False) for stop in old_stops]
+    before_first = Stop(0)
+    kept: list[Stop] = []
+    for stop, following in zip_longest(stops, stops[1:]):
+        if stop.number in places:
+            kept.append(replace(stop, number=places[stop.number]))
+            continue
+        if following:
+            _pass_on_range_minutes(stop, following)
+        heir = kept[-1] if kept else before_first
+        _hand_over_notes(stop, heir)
+        heir.after = join(heir.after, _write_slide(stop, stop.question) if stop.has_question else [], stop.after)
+    return before_first, kept
+
+
+def _pass_on_range_minutes(gone: Stop, following: Stop) -> None:
+    """A range's first page has the minutes of the whole range. If it's gone, give them to the range's next page."""
+    if gone.directive and following.directive == gone.shared:
+        following.directive = replace(gone.directive, question="")
+        gone.directive = replace(gone.directive, minutes=0)
+
+
 def _sort(stops: list[Stop]) -> list[Stop]:
     """Return the stops in the new PDF's order. Pages that have become one page share it."""
-    placed: list[Stop] = []
-    for stop in sorted(stops, key=lambda stop: stop.number):
-        if not placed or placed[-1].number != stop.number:
-            placed.append(stop)
-        elif stop.has_question and not placed[-1].has_question:  # The page has room for this question.
-            placed[-1], other = replace(stop, after=join(placed[-1].after, stop.after)), placed[-1]
-            _hand_over(replace(other, after=[]), placed[-1])
-        else:
-            _hand_over(stop, placed[-1])
-    return placed
+    number = attrgetter("number")
+    return [reduce(_merge, same) for _, same in groupby(sorted(stops, key=number), key=number)]
 
 
-def _hand_over(stop: Stop, heir: Stop) -> None:
-    """Give a page's notes to another. Its question becomes a slide, which follows the other's slides, as its own do."""
+def _merge(first: Stop, second: Stop) -> Stop:
+    """Return one stop for two pages. It has room for one question, so another becomes a slide, with its notes."""
+    if first.has_question and second.has_question:
+        slide = _write_slide(second, join(second.above, second.below))
+        return replace(first, after=join(first.after, slide, second.after))
+    heir, other = (second, first) if second.has_question else (first, second)
+    _hand_over_notes(other, heir)
+    if other.directive and other.directive.minutes:
+        directive = heir.directive or Directive(minutes=0)
+        heir.directive = replace(directive, minutes=directive.minutes + other.directive.minutes)
+    return replace(heir, after=join(first.after, second.after))
+
+
+def _hand_over_notes(stop: Stop, heir: Stop) -> None:
     heir.above = join(heir.above, stop.above)
     notes = stop.notes
     if notes and heir.notes and NOTES.match(heir.notes[0]) and (label := NOTES.match(notes[0])):
         notes = [label[1].strip(), *notes[1:]]  # A second "Note:" would be part of the notes.
     heir.below, heir.notes = join(heir.below, notes), join(heir.notes, notes)
-    if stop.has_question:
-        heir.after = join(heir.after, ["---", *join([str(stop.directive or "")], stop.question)])
-    elif stop.directive and stop.directive.minutes:
-        directive = heir.directive or Directive(minutes=0)
-        heir.directive = replace(directive, minutes=directive.minutes + stop.directive.minutes)
-    heir.after = join(heir.after, stop.after)
+
+
+def _write_slide(stop: Stop, lines: list[str]) -> list[str]:
+    """Return a slide with a page's directive and these lines, but without the page."""
+    return ["---", *join([str(stop.directive or "")], lines)]
 
 
 def _take_stock(text: str) -> Counter[tuple[str, str]]:

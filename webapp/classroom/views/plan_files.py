@@ -135,7 +135,7 @@ def replace_pdf() -> Response:
     try:
         return jsonify(plan=_compare(_read_pdf_source(), path).write(path, answers))
     except AnswerError as error:
-        _refuse(error.field, f"{error}.", "an answer for each page in doubt")
+        _refuse(error.field, f"{error}.", "an answer for each page in doubt", old_page=error.old_page)
 
 
 @bp.get("/<name>/plan.md")

@@ -31,7 +31,7 @@ def test_word_that_changed_on_every_page_leaves_matches_sure():
         for verb in ("sells", "stocks")
     )
 
-    assert match(old, new, left_out=[3]) == "1 2 3"
+    assert match(old, new, left_out=[3]) == "1 2? 3"
 
 
 def test_pages_that_are_alike_are_paired_in_order_but_neither_is_sure():
@@ -55,14 +55,29 @@ def test_page_like_no_other_gets_the_place_after_the_page_before_it():
     assert match(["a", "b", "c", "d"], ["x", "a", "y", "c"]) == "2 3? 4 4?"
 
 
-def test_neighbors_of_an_unsure_left_out_page_are_unsure():
-    assert match(["a", "b", "c", "d", "e"], ["a", "b", "d", "e"], left_out=[3]) == "1 2? 3? 3? 4"
+@pytest.mark.parametrize(
+    ("new", "footer", "expected"),
+    [
+        pytest.param("abef", "Spring", "1 2? 3? 4? 3? 4", id="gone"),
+        pytest.param("abcdef", "Spring", "1 2? 3 4 5? 6", id="with sure matches, which may be overruled"),
+        pytest.param("abef", "Autumn", "1 2 3? 4? 3 4", id="same pictures"),
+    ],
+)
+def test_nearest_shown_pages_around_left_out_ones_are_unsure_if_they_changed(new, footer, expected):
+    assert match("abcdef", new, left_out=[3, 4], footers=("Autumn", footer)) == expected
 
 
-def test_page_that_gained_a_left_out_pages_words_is_unsure():
-    old, new = [LEASES, "a", "b", "Twenty"], [f"{LEASES} Twenty", "a", "b", "Twenty"]
+@pytest.mark.parametrize("answer", ["Twenty", "2", "0.5", "receipts", "Thirty seconds"])
+def test_page_that_gained_a_word_of_a_left_out_page_is_unsure(answer):
+    old, new = [EXERCISE, LEASES, "a", answer], [f"{EXERCISE}\n{answer}", LEASES, "a", answer]
 
     assert (match(old, new), match(old, new, left_out=[4])) == ("1 2 3 4", "1? 2 3 4")
+
+
+def test_word_of_a_new_footer_is_gained_only_where_it_also_comes_elsewhere():
+    old, new = [EXERCISE, LEASES, "a", "b", "Two"], [SOLUTION, LEASES, "a", "b", "Two"]
+
+    assert match(old, new, left_out=[5], footers=("Autumn", "Lecture two")) == "1? 2 3 4? 5"
 
 
 def test_matching_lets_other_requests_run_for_every_page(monkeypatch):

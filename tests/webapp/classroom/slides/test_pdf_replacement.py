@@ -1,4 +1,5 @@
 import random
+import re
 from collections import Counter
 from itertools import count, product
 
@@ -75,6 +76,7 @@ def describe(block):
         pytest.param("1-3:n RUN 4", "abcd", "axd", {3: GONE}, "a x:n RUN d", id="gone after a rewritten page"),
         pytest.param("1:m A 2?q:n B", "ab", "x", {1: 1, 2: 1}, "x?q:n:m A B", id="pages merged"),
         pytest.param("1?p A 2?q B", "ab", "x", {1: 1, 2: 1}, "x?p A ?q B", id="merged with two questions"),
+        pytest.param("1?p:m 2?q:n", "ab", "x", {1: 1, 2: 1}, "x?p:m ?q:n", id="merged questions keep their notes"),
         pytest.param("1 3", "abc", "xabyc", {}, "x a y c", id="page stays left out"),
         pytest.param("1 3", "abc", "axyc", {2: 3}, "a x c", id="left-out page rewritten"),
         pytest.param("1 3", "abc", "acx", {2: GONE}, "a c x", id="left-out page gone"),
@@ -100,8 +102,8 @@ def test_guess_beyond_the_next_known_page_takes_no_question_past_its_answer():
     [
         ({1: 1}, {2, 3, 4}, set(), "what became of page 2"),
         ({1: 1, 2: 2}, {3}, set(), "Show or Leave out for new page 4"),
-        ({1: 1, 2: 1}, {2, 3, 4}, set(), "page 1 can't be left out and also have"),
-        ({1: 1, 2: 2}, {3, 4}, {1}, "page 1 can't be left out and also have"),
+        ({1: 1, 2: 1}, {2, 3, 4}, set(), "page 1 can't be left out.* show it, .* old page 2.* out, .* old page 1"),
+        ({1: 1, 2: 2}, {3, 4}, {1}, "page 1 can't be left out.* change the answer that leaves it out"),
         ({1: 1, 2: 2, 3: 3}, {4}, set(), "Page 3 needs no answer"),
         ({1: 1, 2: 5}, {2, 3, 4}, set(), "no page 5"),
         ({1: GONE, 2: 2}, set(), {1, 3, 4}, "at least one page"),
@@ -155,10 +157,21 @@ def test_new_last_page_comes_before_the_next_pdf():
     assert confirm(compare(text, "a", "ab")) == text.replace("a.pdf", "b.pdf#page=1-2")
 
 
-def test_minutes_of_a_gone_page_are_kept():
+@pytest.mark.parametrize(("place", "minutes"), [(GONE, 5), (1, 8)])
+def test_minutes_of_a_gone_page_are_dropped_and_those_of_merged_pages_add_up(place, minutes):
     text = "# T\n\n<!-- 5 min -->\n![](a.pdf#page=1)\n\n<!-- 3 min -->\n![](a.pdf#page=2)\n"
 
-    assert [block.directive.minutes for block in list_blocks(text, "ab", "a", {2: GONE})] == [8]
+    assert [block.directive.minutes for block in list_blocks(text, "ab", "a", {2: place})] == [minutes]
+
+
+def test_answer_that_moved_from_the_end_onto_its_exercise_needs_an_answer():
+    quiz = "Quiz\nWhich order does a queue use\nFIFO or LIFO or random"
+    rest = ["The answer to overload is backpressure", "Summary of today"]
+
+    replacement = compare(write("1-3"), [quiz, *rest, "Answer\nFIFO"], [f"{quiz}\nAnswer: FIFO", *rest])
+
+    with pytest.raises(AnswerError, match="Show or Leave out for new page 1"):
+        replacement.write("b.pdf", Answers({4: GONE}, set(), set()))
 
 
 def test_quiz_question_of_a_gone_page_keeps_its_directive():
@@ -201,8 +214,13 @@ class Lecture:
             # As a solution does, a page may repeat the one before it, and add a line.
             repeated = self.old[-1] if self.old and self.random.random() < 0.3 else []
             self.old.append([*repeated, *self.invent(number, 1 if repeated else self.random.randint(1, 5))])
+        # A short answer has only words that other pages have too, or only digits.
+        words = [word for page in self.old for _, line in page for word in line.split()[1::2]]
+        self.answers = [(n, self.random.choice([self.random.choice(words), f"{n}00"])) for n in range(1, 15)]
+        self.old = [[*page, answer] for page, answer in zip(self.old, self.answers, strict=True)]
         self.new = list(self.old)
-        self.changes = self.random.choices(["split", "copy", "merge", "reword", "move", "delete", "add"], k=5)
+        kinds = ["split", "copy", "merge", "reword", "move", "delete", "add", "move_answer"]
+        self.changes = self.random.choices(kinds, k=5)
         for change in self.changes:
             page = self.new.pop(index := self.random.randrange(len(self.new) - 1))
             self.new[index:index] = getattr(self, change)(page, index)
@@ -222,8 +240,13 @@ class Lecture:
         self.new[target] = self.new[target] + page
         return self.random.choice([[], [page]])
 
+    def move_answer(self, page, _index):
+        target = self.random.randrange(len(self.new))
+        self.new[target] = self.new[target] + [line for line in page if line in self.answers]
+        return self.random.choice([[], [[line for line in page if line not in self.answers]]])
+
     def reword(self, page, _index):
-        return [[(number, f"{line.rpartition(' ')[0]} {next(self._words)}") for number, line in page]]
+        return [[(n, re.sub(r" \w+$", f" {next(self._words)}", line)) for n, line in page]]
 
     def move(self, page, _index):
         self.new.insert(self.random.randrange(len(self.new)), page)
@@ -289,5 +312,5 @@ def test_no_revision_shows_a_left_out_page_without_an_answer_or_loses_an_additio
         assert [block.number for block in blocks if isinstance(block, PageBlock)] == free
         assert take_stock(blocks) == take_stock(split_blocks(text)[1]), seed
         reached.update([*lecture.changes, *["private"] * len(private), *["shown"] * len(shown)])
-    assert len(reached) == 9
+    assert len(reached) == 10
     assert reached["shown"] > 50 * 4  # Asking about every page would also be safe.
