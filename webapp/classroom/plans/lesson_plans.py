@@ -234,11 +234,17 @@ def _hold_back_answer(block: Block, location: Location) -> tuple[Block, list[Omi
     """Return a block that shows nothing below its question before the results, and what the preview says about it."""
     is_work = "work" in block.directive.flags
     shows_task_first = is_work and location.run and location.run.scenario.puzzle
+    if location.step and not is_work and block.questions and _crowds_run(block):
+        return below_question.move_to_notes(block, below_question.NO_ROOM)
     if isinstance(block, page_ranges.PageBlock) or (location.step and not shows_task_first):
         return block, []  # A PDF's page has no text of its own, and all of a run's text waits anyway.
     if location.url and not is_work:
-        return below_question.move_to_notes(block)
+        return below_question.move_to_notes(block, below_question.IN_NOTES)
     return below_question.hold_back(block)
+
+
+def _crowds_run(block: Block) -> bool:
+    return len(Markup(block.html).striptags()) > MAX_TEXT_BESIDE_RUN
 
 
 def _build_item(block: Block, location: Location, previous_title: str) -> PlanItem:
@@ -253,7 +259,7 @@ def _build_item(block: Block, location: Location, previous_title: str) -> PlanIt
     is_empty = not (location.url or block.has_text or block.screen or block.has_question)
     if is_empty and block.directive_line_number and not block.is_in_deck:
         raise InvalidItemError("This slide is empty. Give it a heading, and put its minutes directly below that")
-    if is_run and len(Markup(block.html).striptags()) > MAX_TEXT_BESIDE_RUN:
+    if is_run and _crowds_run(block):
         raise InvalidItemError(
             f"A run has room for {MAX_TEXT_BESIDE_RUN} characters of text. "
             'Give it a slide of its own with a line of "---", or move the rest below "Note:"'

@@ -69,6 +69,7 @@ def write_question(prompt: str, options: Sequence[str], first_step: int, last_st
     if not 2 <= len(options) <= MAX_OPTIONS:
         raise InvalidQuestionError(
             f'List 2 to {MAX_OPTIONS} options below the question, each as "- Text". Write "- [x] Text" for a right one'
+            ". Put any listing or picture above the question"
         )
     answers = [_parse_option(option) for option in options]
     shown_at = last_step if any(answer.correct for answer in answers) else first_step

@@ -12,27 +12,31 @@ from webapp.classroom.slides.plan_syntax import DEFINITION
 
 WAITS = "has a listing or a picture below a question, so it waits until after the results. If the vote needs it, {}"
 MOVE_ABOVE = WAITS.format("move it above the question")
-MOVE_EARLIER = WAITS.format("show it on the slide before")  # A directive's question is at the top of its slide.
-IN_NOTES = (
-    'is below a question at an address with neither a run nor "work", so it and the text below it are notes. '
+# A directive's question is at the top of its slide, and a work period shows no text during its vote.
+MOVE_EARLIER = WAITS.format("show it on the slide before")
+TO_NOTES = (
+    "is below a question {}, so it and the text below it are notes. "
     "To show them after the results, give them a slide of their own"
 )
+IN_NOTES = TO_NOTES.format('at an address with neither a run nor "work"')
+NO_ROOM = TO_NOTES.format("whose run has no room for this much text")
 
 
 def hold_back(block: Block) -> tuple[Block, list[Omission]]:
     """Return a slide with a pause below its question, and the line of anything there that the vote may need."""
     above, below = _split(block)
-    if not below:
+    if not below or (block.questions and not block.questions[-1].options):  # That is a mistake, so nothing waits.
         return block, []
     # What follows the author's own pause is meant to wait.
     unpaused = takewhile(lambda line: not line.pauses, below)
     numbers = [line.number for line in unpaused if _has_listing_or_picture(line)]
-    omissions = [Omission(number, MOVE_ABOVE if block.questions else MOVE_EARLIER) for number in numbers[:1]]
+    message = MOVE_ABOVE if block.questions and not block.directive.url else MOVE_EARLIER
+    omissions = [Omission(number, message) for number in numbers[:1]]
     first, *rest = below
     return replace(block, screen=[*above, Line(first.number, ""), first.with_pause(), *rest]), omissions
 
 
-def move_to_notes(block: Block) -> tuple[Block, list[Omission]]:
+def move_to_notes(block: Block, message: str) -> tuple[Block, list[Omission]]:
     """Return an item whose text below its question is in its notes, and the line at which that text starts."""
     above, below = _split(block)
     links = [line for line in below if _defines_link(line)]  # These show nothing, and the text above may use them.
@@ -40,7 +44,7 @@ def move_to_notes(block: Block) -> tuple[Block, list[Omission]]:
     if not texts:
         return block, []
     screen = [*above, Line(below[0].number, ""), *links]
-    return replace(block, screen=screen, notes=[*below, *block.notes]), [Omission(texts[0].number, IN_NOTES)]
+    return replace(block, screen=screen, notes=[*below, *block.notes]), [Omission(texts[0].number, message)]
 
 
 def _split(block: Block) -> tuple[list[Line], list[Line]]:
@@ -48,7 +52,9 @@ def _split(block: Block) -> tuple[list[Line], list[Line]]:
     if asked_at := block.asked_at:
         for index, line in enumerate(block.screen):
             if line.number > asked_at and line.text.strip():
-                return block.screen[:index], block.screen[index:]
+                rest = block.screen[index:]  # It ends with any footnotes from other slides.
+                cited_above = [each for each in rest if each.number <= asked_at]
+                return block.screen[:index] + cited_above, [each for each in rest if each.number > asked_at]
     return block.screen, []
 
 

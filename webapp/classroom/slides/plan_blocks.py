@@ -51,6 +51,7 @@ class Block:
     questions: list[OwnQuestion] = field(default_factory=list)
     mistakes: dict[int, str] = field(default_factory=dict)
     heading_pauses: tuple[int, ...] = ()
+    skipped_breaks: set[int] = field(default_factory=set)  # The last lines' indexes, of notes that may have a break.
     has_text: bool = False  # Even if it is only pauses, hidden text or notes that start with "^".
 
     @property
@@ -119,13 +120,14 @@ class Block:
 
     @property
     def asked_at(self) -> int:
-        """The number of the line that asks its question, or 0. A directive directly above a heading goes with it."""
+        """The number of the line that asks its question, or 0. A directive above a deck's title goes with it."""
         if self.questions:
             return self.questions[-1].line_number
         if not self.directive.question:
             return 0
-        first = self.screen[0] if self.is_in_deck and self.screen else None
-        if first and first.number == self.directive_line_number + 1 and HEADING.match(first.text):
+        # A setting such as Slidev's "image:" puts its picture above the title.
+        first = next((line for line in self.screen if line.text.strip() and not line.text.startswith("![](<")), None)
+        if self.is_in_deck and first and first.number > self.directive_line_number and HEADING.match(first.text):
             return first.number
         return self.directive_line_number
 

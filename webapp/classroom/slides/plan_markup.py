@@ -29,10 +29,12 @@ TOKEN = re.compile(
     r"|(?P<click_count>\{\{(?=[^{}\n]{0,200}[$.]clicks))"
     rf"|(?P<math>{MATH}|\$\$)|(?P<tag>{TAG})|(?P<mistyped><![–—]|<!-[^-]|(?i:<aside\b))"
     rf"|(?P<span>(?<!!)\[(?=[^][\n]{{0,500}}+\](?P<span_classes>{CLASS_LIST})))|(?P<classes>(?<!\{{){CLASS_LIST})"
-    r"|(?P<remark_class>(?<![\w.)\]{])(?:\.[A-Za-z][\w-]*+){1,9}\[)|(?P<bracket>[][])"
+    r"|(?P<remark_class>(?<![\w.)\]{])(?:\.[A-Za-z][\w-]*+){1,9}\[)|(?P<bracket>[][])|!(?=\[)"
     r"|(?<=\])\((?P<image_path>(?:[^()<>\n\"]|\([^()<>\n\"]{0,30}\)){1,300}\.(?i:png|jpe?g|gif|webp|svg))"
     r"(?: +(?:\"[^\"<\n]{0,200}\"|=[\d%]*x[\d%]*))?\)(?:\{[^{}\n]{0,200}\})?"
 )
+# A span, a link or an image, with its attributes.
+ATTRIBUTED = re.compile(r"!?\[[^][\n]{0,500}+\](?:\([^()\n]{0,500}+\))?(?P<attributes>\{[^{}\n]{0,400}+\})")
 PAUSING_CLASS = re.compile(r"\.fragment\b|\bv-(?:click|after)")
 PERCENTS_END = re.compile("(?P<closing>%%)")
 LINE_REST = re.compile(r"[ \t]*\S")
@@ -75,6 +77,7 @@ class Markup:
     end: int = 0
     pauses: list[int] = field(default_factory=list)
     has_percent_comment: bool = False
+    has_conditional_element: bool = False
     comments: list[tuple[int, str]] = field(default_factory=list)
     notes: list[tuple[int, str]] = field(default_factory=list)
     left_out: list[tuple[int, str]] = field(default_factory=list)
@@ -192,6 +195,10 @@ class MarkupReader:
             return "", end
         if token["span"] and self._is_deck and (end := self._read_private_span(token, number, markup)):
             return "", end
+        inline = ATTRIBUTED.match(self._prose, token.start()) if self._is_deck else None
+        if inline and quarto.is_withheld(inline["attributes"]):
+            markup.left_out.append((number, STAYS_HIDDEN))
+            return "", inline.end()
         if token["classes"] and self._is_deck:
             if self._is_private_list(token[0]):
                 markup.mistakes.append((number, "may hide the text before it. Put that text in <span hidden></span>"))
@@ -254,7 +261,7 @@ class MarkupReader:
 
     def _read_private_span(self, token: re.Match[str], number: int, markup: Markup) -> int:
         """Return the position after `[text]{.notes}` or `[text]{.hidden}`, or 0 for any other class."""
-        if not (self._is_private_list(token["span_classes"]) or quarto.is_withheld(token["span_classes"])):
+        if not self._is_private_list(token["span_classes"]):
             return 0
         end = BRACKET_ENDS.search(self._prose, token.end())
         self._hide(token, end, "]", number, markup, is_note=".notes" in _list_selectors(token["span_classes"]))
@@ -274,6 +281,13 @@ class MarkupReader:
             if tag["closing"]:
                 return "", tag.end()
             return "", self._hide(tag, self._find_closing_tag(tag), f"</{tag['name'][:40]}>", number, markup, is_note)
+        if (
+            "content-visible" in classes
+            and quarto.is_withheld(tag["attributes"])
+            and (end := self._find_closing_tag(tag))
+        ):
+            markup.has_conditional_element = True
+            return "", self._hide(tag, end, "", number, markup, is_note=False)
         if self._is_text(tag):
             return tag[0], tag.end()
         if is_pause := self.pause_finder.is_pause(name, attributes, is_closing=bool(tag["closing"])):

@@ -72,7 +72,11 @@ def read_outline(text: str, root: str = "") -> Outline:
     if needs_format:
         dialect = replace(dialect, divides_at_headings=True)  # Nothing else starts this deck's slides.
         cursor = splitter.split(lines, start, front_matter, dialect, root)
-    outline = replace(_build_outline(cursor, kind, front_matter, start), needs_format=needs_format)
+    outline = _build_outline(cursor, kind, front_matter, start)
+    if late_breaks := separators.find_late_breaks(outline.opening, outline.blocks):
+        cursor = splitter.split(lines, start, front_matter, dialect, root, late_breaks)
+        outline = _build_outline(cursor, kind, front_matter, start)
+    outline = replace(outline, needs_format=needs_format)
     if dialect.is_deck and len(outline.blocks) > MAX_SLIDES:
         cursor = splitter.split(lines, start, front_matter, replace(dialect, divides_only_at_dashes=True), root)
         joined = _build_outline(cursor, kind, front_matter, start)
@@ -106,7 +110,8 @@ def _build_outline(cursor: Cursor, kind: Kind, front_matter: Settings | None, st
     lines_with_mistakes = {number for block in blocks for number in block.mistakes}
     left_out = sorted({omission for omission in left_out if omission.line_number not in lines_with_mistakes})
     has_blank_slides = any(block.is_hidden or (block.has_text and not block.is_slide) for block in cursor.blocks)
-    has_blank_slides |= any(each.message in (plan_markup.STAYS_HIDDEN, separators.IN_CLOSED_NOTES) for each in left_out)
+    hiding = (plan_markup.STAYS_HIDDEN, separators.IN_CLOSED_NOTES, separators.LATE_BREAK)
+    has_blank_slides |= any(each.message in hiding for each in left_out)
     return Outline(kind, opening, items, left_out, hidden, min(doubtful, default=0), has_blank_slides)
 
 
@@ -169,11 +174,19 @@ def _share_definitions(sources: list[Block], blocks: list[Block]) -> None:
     """Give each block the footnotes that it cites, from any of the `sources`. A deck also shares its links."""
     definitions = {label: line for source in sources for label, line in _find_definitions(source).items()}
     for block in blocks if definitions else ():
-        texts = (line.text for line in block.screen if not (line.is_code or DEFINITION.match(line.text)))
-        cited = {label for text in texts if "[" in text for label in LABEL.findall(without_code(text).lower())}
-        labels = (cited - _find_definitions(block).keys()) & definitions.keys()
-        for line in sorted(definitions[label] for label in labels):
-            block.screen += [Line(line.number, ""), Line(line.number, line.text[:1_000])]
+        prose = (
+            line for line in block.screen if "[" in line.text and not (line.is_code or DEFINITION.match(line.text))
+        )
+        cited: dict[str, int] = {}
+        for line in prose:
+            for label in LABEL.findall(without_code(line.text).lower()):
+                cited.setdefault(label, line.number)
+        for label in sorted(
+            (cited.keys() - _find_definitions(block).keys()) & definitions.keys(), key=definitions.__getitem__
+        ):
+            # It is above or below a question as the line that first cites it is.
+            number = cited[label] if block.has_question else definitions[label].number
+            block.screen += [Line(number, ""), Line(number, definitions[label].text[:1_000])]
 
 
 def _find_definitions(block: Block) -> dict[str, Line]:

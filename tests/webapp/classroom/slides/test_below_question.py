@@ -11,6 +11,8 @@ from webapp.classroom.rooms import presentation
 from webapp.classroom.rooms.shown_items import list_shown_items
 from webapp.classroom.slides import below_question
 from webapp.classroom.slides.page_ranges import Page
+from webapp.classroom.slides.reader import questions
+from webapp.classroom.slides.reader.settings import SKIPPED
 
 QUIZ = "quiz/what-a-queue-speeds-up"
 PAGE = "/practice/full-jitter"
@@ -23,6 +25,8 @@ PDFS = {"a.pdf": [Page("a.pdf/1", "One"), Page("a.pdf/2", "Two")]}
     [
         "LATER",
         "  LATER\n\nB\n\n- C",
+        "- LATER\n- B",
+        "  LATER\n\n  - B",
         "### LATER",
         "> LATER",
         "1. LATER",
@@ -53,7 +57,9 @@ def test_a_pause_directly_below_the_options_takes_no_second_press():
     assert words(f"{DECK}A\n\n{QUESTION}\n. . .\n\nB") == ["A", "A B"]
 
 
-@pytest.mark.parametrize("start", [f"{PLAN}{{}}", f"{DECK}## Acks\n{{}}", f"{DECK}{{}}## Acks\n"])
+@pytest.mark.parametrize(
+    "start", [f"{PLAN}{{}}", f"{DECK}## Acks\n{{}}", f"{DECK}{{}}## Acks\n", f"{DECK}{{}}\n## Acks\n"]
+)
 def test_the_text_below_a_quiz_question_waits_but_its_own_heading_does_not(start):
     text = start.format(f"<!-- 2 min {QUIZ} -->\n") + "LATER"
     (item,) = lesson_plans.parse(text).items
@@ -119,3 +125,56 @@ def test_a_pdfs_pages_and_the_slides_between_them_get_no_pause():
     assert [(bool(item.question), item.pauses) for item in items] == [(True, ()), (True, ()), (False, ())]
     assert items[-1].html == "<p>LATER</p>"
     assert not lesson_plans.review(text, PDFS).left_out
+
+
+@pytest.mark.parametrize(
+    ("options", "expected", "message"),
+    [
+        ("- A\n- [x] B\n\n- LATER", "A, *B", questions.BELOW_OPTIONS),
+        ("- A\n- [x] B\n    - LATER\n      LATER", "A, *B", questions.NESTED_IN_OPTION),
+        ("- A\n  - LATER\n- [x] B\n  - LATER", "A, *B", questions.NESTED_IN_OPTION),
+        ("- A\n\n  - LATER\n\n- [x] B", "A, *B", questions.NESTED_IN_OPTION),
+        ("- A\n - B\n- [x] C", "A, B, *C", None),
+        ("- A\n\n  a\n\n- B\n\n  b [x]", "A a, *B b", None),
+        ("- A\n- B\n\n- [x] C\n- D", "A, B, *C, D", questions.KEPT_AS_OPTION),
+        ("- A\n- B\n\n<!-- Hm -->\n- C [x]", "A, B, *C", questions.KEPT_AS_OPTION),
+        ("- A\n- B\n  - [x] C", "A, B, *C", questions.KEPT_AS_OPTION),
+        ("- A\n  - B\n  - C", "A, B, C", questions.KEPT_AS_OPTION),
+    ],
+)
+def test_an_explanation_in_the_list_is_no_option_unless_the_question_needs_it(options, expected, message):
+    text = f"{DECK}? Who?\n{options}"
+    (item,) = lesson_plans.parse(text).items
+
+    assert ", ".join("*" * option.correct + option.text for option in item.question.options[:-1]) == expected
+    assert "LATER" not in item.html
+    assert item.whole_html.count("LATER") == options.count("LATER")
+    assert set(listed(text).values()) - {SKIPPED} == {message} - {None}
+
+
+def test_an_explanation_that_a_run_has_no_room_for_is_a_note():
+    text = f"{PLAN}<!-- /redelivery -->\n{'A' * 200}\n\n{QUESTION}\n- {'PRIVATE ' * 10}"
+
+    assert "PRIVATE" in lesson_plans.parse(text).items[0].notes
+    assert "PRIVATE" not in shown(text)
+    assert below_question.NO_ROOM in listed(text).values()
+
+
+def test_a_footnote_from_another_slide_shows_with_the_line_that_cites_it():
+    slide = f"A[^1]\n\n{QUESTION}\nB[^2]\n\n"
+    footnotes = "[^1]: FIRST\n\n[^2]: LATER\n\n"
+    for text, index in ((f"{PLAN}{slide}## Two\n{footnotes}", 0), (f"{PLAN}{footnotes}## Two\n{slide}", 1)):
+        item = lesson_plans.parse(text).items[index]
+
+        assert ("FIRST" in item.html, "LATER" in item.html, "LATER" in item.whole_html) == (True, False, True)
+
+
+def test_a_work_periods_listing_is_sent_to_the_slide_before():
+    assert listed(f"{PLAN}<!-- work /build -->\n{QUESTION}\n```\nB\n```") == {9: below_question.MOVE_EARLIER}
+
+
+def test_a_listing_between_a_question_and_its_options_is_named_in_the_mistake():
+    review = lesson_plans.review(f"{PLAN}? What?\n```\nB\n```\n- A\n- B")
+
+    assert "Put any listing or picture above the question" in review.problems[0].message
+    assert not review.left_out

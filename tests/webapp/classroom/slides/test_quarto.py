@@ -9,7 +9,7 @@ from tests.webapp.classroom.slides.test_separators import MARP, titles
 from webapp.classroom.library.editing.preview import render_preview
 from webapp.classroom.plans import lesson_plans
 from webapp.classroom.slides.plan_syntax import add_format
-from webapp.classroom.slides.reader import code_blocks, separators
+from webapp.classroom.slides.reader import code_blocks, notes, separators
 
 KEY = '{.content-visible when-profile="solutions"}'
 ECHO = "execute:\n  echo: true\n"
@@ -37,6 +37,8 @@ def write_cell(settings, cell):
         ("", "{.python}"),
         ("", "ts {all|2}"),
         ("", "{all|2}"),
+        ("", "{all}"),
+        ("", "{monaco}"),
         ("", '{.python .content-visible when-format="html"}'),
     ],
 )
@@ -50,6 +52,9 @@ def test_a_deck_shows_plain_code_and_a_cell_that_echoes(settings, cell):
         ("", "{python}"),
         ("", " {webr-r}"),
         ("", "{mermaid}"),
+        ("", "{ python }"),
+        ("", "{python}\ntext = '''\n#| echo: true\n'''"),
+        (ECHO, "{r bob's, echo=FALSE, fig.cap='x'}"),
         ("", "{python}\n# echo: true\nrun(echo=True)"),
         ("", "{r}\n#| echo: true\n#| include: false"),
         ("", '{r fig.cap="With echo=TRUE"}'),
@@ -165,3 +170,69 @@ def test_a_deck_of_headings_gets_the_format_that_keeps_its_slides_apart(margin):
 )
 def test_no_other_file_gets_a_format(start):
     assert add_format(f"{start}## One\n## Two") == f"{start}## One\n## Two"
+
+
+def test_a_cells_options_show_only_if_it_is_fenced():
+    assert words(write_cell("", "{r}\n#| echo: true\n#| label: a")) == ["CODE = 1"]
+    assert "label" in shown(write_cell("", "{r}\n#| echo: fenced\n#| label: a"))
+
+
+def test_a_setup_cell_leaves_a_directive_with_its_heading():
+    text = f"{QUARTO}```{{r}}\nsetup()\n```\n\n<!-- 3 min /redelivery -->\n## One\n{QUESTION}"
+    (item,) = lesson_plans.parse(text).items
+
+    assert (item.title, item.minutes, item.question.asked_at) == ("One", 3, 1)
+
+
+@pytest.mark.parametrize(
+    "content",
+    [
+        f"## PRIVATE {KEY}\nPRIVATE",
+        f"![PRIVATE](PRIVATE.png){KEY}",
+        '[PRIVATE]{when-profile="key" .content-visible}',
+        '<div class="content-visible" when-profile="key">\nPRIVATE\n</div>',
+    ],
+)
+def test_conditional_headings_images_and_elements_are_hidden(content):
+    text = f"{QUARTO}## One\nA\n\n{content}\n\n## Two [PRIVATE]{KEY}\nB"
+
+    assert "PRIVATE" not in shown(text)
+    assert words(text) == ["B"]
+    assert titles(text) == ["One", "Two"]
+
+
+def test_a_note_in_conditional_content_swallows_no_question_below_the_block():
+    text = f"{QUARTO}## One\n::: {KEY}\nNOTE PRIVATE\n:::\n\n{QUESTION}"
+
+    assert lesson_plans.parse(text.replace("NOTE", "*Note:*")).items[0].question
+    assert lesson_plans.parse(text.replace("NOTE PRIVATE", "::: notes\nNote: PRIVATE\n:::")).items[0].question
+    assert lesson_plans.review(text.replace("NOTE", "Note:")).problems
+
+
+def test_a_question_in_a_block_of_notes_is_listed():
+    assert notes.UNASKED in listed(f"{DECK}A\n\n::: notes\n{QUESTION}:::").values()
+
+
+@pytest.mark.parametrize("start", [PLAN, MARP, f"{QUARTO}## One\n"])
+@pytest.mark.parametrize(
+    ("above", "below"),
+    [
+        (QUESTION, QUESTION),
+        ("<!-- 2 min -->\nA", "<!-- 3 min -->\nB"),
+        ("<!-- /redelivery -->", "B " * 200),
+        ("A\n\nNote: Hi", QUESTION),
+    ],
+)
+@pytest.mark.parametrize("name", ["notes", KEY])
+def test_a_break_in_notes_starts_a_slide_below_them_if_one_slide_would_be_a_mistake(start, above, below, name):
+    text = f"{start}{above}\n\n::: {name}\nPRIVATE\n\n---\n\nPRIVATE\n:::\n\n{below}"
+
+    assert len(lesson_plans.parse(text).items) == 2
+    assert "PRIVATE" not in shown(text)
+
+
+def test_a_hidden_heading_in_conditional_content_still_hides_the_rest_of_its_text():
+    text = f'{QUARTO}## One\nA\n\n::: {KEY}\n## Key {{visibility="hidden"}}\n:::\nPRIVATE\n\n## Two'
+
+    assert titles(text) == ["One", "Two"]
+    assert "PRIVATE" not in shown(text)

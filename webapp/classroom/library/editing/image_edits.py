@@ -3,6 +3,7 @@
 import posixpath
 import re
 from collections.abc import Iterator
+from contextlib import suppress
 from html import escape
 from itertools import islice
 from urllib.parse import unquote
@@ -12,12 +13,17 @@ from markupsafe import Markup
 from webapp.classroom.library.deck_files import normalize_path
 from webapp.classroom.library.editing.slide_edits import Change, Draft, Edit, EditError, NewSlide, Offer, add_slide
 from webapp.classroom.library.images import image_lookup
+from webapp.classroom.plans import locations
 from webapp.classroom.slides.page_ranges import PageBlock
 from webapp.classroom.slides.plan_blocks import Block, Image
 
 MAX_TRIES = 12  # Each one reads the whole plan.
 OFFER_NOTES = ("The image is on the slide, where the class will see it.", "Move it to the notes")
 OFFER_BELOW = ("The image is above the question, so the class sees it during the vote.", "Show it after the results")
+ADDED = "Image added. Type what it shows, as its alt text."
+AFTER_RESULTS = "Image added below the question, so it appears after the results."
+WITH_WORK = "Image added below the question, so it appears when the work starts."
+AS_NOTE = "Image added below the question, which makes it a note at this address. Only you see it."
 BEFORE_PATH = r"""(?:\]\( *<?|src *= *["']?|url\(["']?|(?:\]|image): *["'<]?|background(?:-image)?=["'])"""
 
 
@@ -53,7 +59,8 @@ def _replace_sources(draft: Draft, sources: set[str], path: str) -> tuple[Change
 def add_image(draft: Draft, offset: int, file_name: str, path: str) -> Edit:
     """Return the edit that shows an image on the slide at `offset`, as near to it as possible. Raises EditError.
 
-    It goes above the slide's question and outside its notes. If the cursor is elsewhere, the edit offers that place.
+    It goes outside the slide's notes, and above its question unless the cursor is in text that waits.
+    If that moves it, the edit offers the cursor's place.
     """
     alt = " ".join(re.findall(r"[^\s!-/:-@[-`{-~]+", posixpath.splitext(file_name)[0])) or "image"
     markdown = f"![{alt}]({path})"
@@ -67,38 +74,60 @@ def add_image(draft: Draft, offset: int, file_name: str, path: str) -> Edit:
     if isinstance(draft.slides[index], PageBlock):  # A page fills its slide, so the image gets the next one.
         return add_slide(draft, index, NewSlide(markdown, alt))
     slide = draft.slides[index]
+    below_message = _describe_wait(slide)
+    is_in_answer = _is_in_answer(slide, draft.find_line(offset))
+    goes_above = bool(slide.questions and below_message and not is_in_answer)
+    places = _list_places(draft, index, line_number, goes_above)
     at_cursor = None  # The change that the cursor asked for, and the texts of the offer to make it.
-    for place in islice(dict.fromkeys(_list_places(draft, index, line_number)), MAX_TRIES):
+    for place in islice(
+        dict.fromkeys(each for each in places if not is_in_answer or each >= slide.asked_at), MAX_TRIES
+    ):
         change = draft.insert_paragraph(place, markdown)
         changed = draft.after(change)
         if not _adds_only_an_image(draft, changed, index):
             continue
+        message = below_message if below_message and place >= slide.asked_at else ADDED
         if changed.contents[index].notes != draft.contents[index].notes:
             at_cursor = at_cursor or (change, OFFER_NOTES)
-        elif _waits_only_for_the_vote(slide, place):
-            at_cursor = at_cursor or (change, OFFER_BELOW)
-        elif at_cursor:  # On a phone, a second message would cover the offer.
+        elif goes_above and place >= slide.asked_at:
+            if not slide.directive.url:  # An item with an address shows none of its text during the vote.
+                at_cursor = at_cursor or (change, OFFER_BELOW)
+        elif at_cursor and message != AS_NOTE:  # On a phone, a second message would cover the offer.
             asked, texts = at_cursor
             return Edit((change,), alt, offer=Offer(*texts, change.then_instead(asked, draft.text)))
         else:
-            return Edit((change,), alt, "Image added. Type what it shows, as its alt text.")
+            return Edit((change,), alt, message)
     raise EditError(f"The slide at line {line_number} has no place for it. Put the cursor in a slide's text")
 
 
-def _waits_only_for_the_vote(slide: Block, line_number: int) -> bool:
-    """Return whether a line is below the instructor's own question, and not below one of their pauses."""
-    is_paused = any(line.pauses for line in slide.screen if line.number <= line_number)
-    return bool(slide.questions) and line_number >= slide.asked_at and not is_paused
+def _describe_wait(slide: Block) -> str:
+    """Return what to say of an image below a slide's question, or nothing if it shows there as it does above."""
+    if not slide.has_question:
+        return ""
+    if not slide.directive.url:
+        return AFTER_RESULTS
+    if "work" in slide.directive.flags:
+        return WITH_WORK
+    with suppress(locations.InvalidLocationError):
+        if not locations.resolve(slide.directive.url).step:
+            return AS_NOTE
+    return ""
 
 
-def _list_places(draft: Draft, index: int, line_number: int) -> Iterator[int]:
+def _is_in_answer(slide: Block, line_number: int) -> bool:
+    """Return whether a line is below a question, and in or below text that waits."""
+    waiting = (line for line in slide.screen if line.pauses or (line.number > slide.asked_at and line.text.strip()))
+    return 0 < slide.asked_at <= line_number and any(line.number <= line_number for line in waiting)
+
+
+def _list_places(draft: Draft, index: int, line_number: int, goes_above: bool) -> Iterator[int]:
     """Yield the lines of a slide that an image could follow, best first."""
     slide = draft.slides[index]
     first = max(slide.line_number, slide.directive_line_number)
     lines = range(first, draft.find_last_line(index) + 1)
     line_number = max(line_number, first)
     yield line_number
-    if _waits_only_for_the_vote(slide, line_number):
+    if goes_above and line_number >= slide.asked_at:
         yield slide.asked_at - 1
     code = {line.number for line in slide.screen + slide.notes if line.is_code}
     text = sorted({line.number for line in slide.screen if line.text.strip() and line.number in lines})

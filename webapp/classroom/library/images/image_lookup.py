@@ -31,7 +31,7 @@ from webapp.db.extension import get_database
 from webapp.util.cache import cached
 
 PASTED_PATH = re.compile(rf"images/([0-9a-f]{{{image_store.ID_LENGTH}}})\.\w+")
-IMAGE_START = re.compile(r"!\[|<img ")  # A plan can have any number of hidden slides, so few are rendered.
+IMAGE_START = re.compile(r"!\[|<img ")  # Rendering is slow, so a hidden slide without one of these is skipped.
 DRAFT_PDF_PATH = re.compile(r".+-[0-9a-f]{12}\.pdf")
 
 

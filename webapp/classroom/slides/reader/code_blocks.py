@@ -6,8 +6,8 @@ from webapp.classroom.slides.reader.cursor import Cursor
 
 DIAGRAMS = {"mermaid": "Mermaid", "plantuml": "PlantUML", "puml": "PlantUML"}
 CELL_IN_NOTES = (
-    'has a cell whose code is in your notes, because Quarto shows it only with "echo: true" and no "include: false". '
-    "Cells don't run, so use a PDF of the deck to show their outputs"
+    'has a cell whose code is in your notes, unless you give it "echo: true" and no "include: false". '
+    "Cells don't run, so use a PDF of the deck to show their outputs and diagrams"
 )
 CELL_IN_DECK = "has a cell that is shown as code, without its output"
 CELL_IN_PLAN = 'has a cell that is shown as code, even with "echo: false". Only a deck keeps such a cell in the notes'
@@ -26,6 +26,8 @@ def add(cursor: Cursor) -> None:
         cursor.block.notes += lines
         cursor.show(Line(number, ""))  # The paragraphs around it stay apart.
         return
+    if not cursor.notes and cursor.dialect.is_deck and quarto.CELL.match(info):
+        del lines[1 : 1 + quarto.count_unshown_options([line.text for line in lines[1:]])]
     for index, line in enumerate(lines):
         pauses = cursor.markup.pause_finder.starts_code_part(line.text, is_first=not index)
         cursor.append(line.with_pause() if pauses else line)
@@ -50,7 +52,7 @@ def _explain_withholding(cursor: Cursor, info: str, lines: list[Line]) -> str:
     if quarto.is_withheld(info):
         return CONDITIONAL_CODE
     is_cell = cursor.dialect.is_deck and quarto.CELL.match(info)
-    if is_cell and not quarto.shows_code(info, (line.text for line in lines), cursor.cell_options):
+    if is_cell and not quarto.shows_code(info, [line.text for line in lines[1:]], cursor.cell_options):
         return CELL_IN_NOTES
     return ""
 

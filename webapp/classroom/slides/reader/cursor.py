@@ -8,6 +8,7 @@ from webapp.classroom.slides.plan_blocks import Block, OwnQuestion
 from webapp.classroom.slides.plan_lines import Line, Omission, find_colon_blocks
 from webapp.classroom.slides.plan_markup import MarkupReader
 from webapp.classroom.slides.quarto import Options
+from webapp.classroom.slides.reader.option_lists import Explanation
 
 IN_HIDDEN_SLIDE = "is part of a hidden slide, which stays hidden"
 
@@ -22,9 +23,13 @@ class Notes(Enum):
 
 
 class Cursor:
-    """The first of `blocks` is the plan's opening, and lines are added to the last. `root` is the site's prefix."""
+    """The first of `blocks` is the plan's opening, and lines are added to the last. `root` is the site's prefix.
 
-    def __init__(self, lines: list[Line], dialect: Dialect, root: str) -> None:
+    A slide starts below each line whose index is in `late_breaks`. See `separators.find_late_breaks`.
+    """
+
+    def __init__(self, lines: list[Line], dialect: Dialect, root: str, late_breaks: Collection[int] = ()) -> None:
+        self.late_breaks = late_breaks
         self.lines = lines
         self.dialect = dialect
         self.root = root
@@ -34,13 +39,16 @@ class Cursor:
         self.slide_count = 0
         self.next = 0  # The index of the next line.
         self.question: OwnQuestion | None = None  # The question whose options may come next.
+        self.explanation = Explanation()  # In that question's list.
         self.notes: Notes | None = None
         self.colon_blocks = find_colon_blocks(lines)
         self.colons_end = 0  # The index of the last line of the outermost ":::" block that has started.
         self.notes_end = 0  # The index of the last line of the outermost ":::" block of notes that has started.
+        self.inner_notes_end = 0  # The same, for a plain "::: notes" inside conditional content.
         self.fence_depth = 0  # The number of ":::" blocks that are open in fenced notes, including their own.
         self.is_plain_fence = False  # Whether fenced notes began with just "::: notes".
         self.is_conditional = False  # Whether the notes began with ".content-hidden" or ".content-visible".
+        self.is_closed_fence = False  # Whether fenced notes have a last line of colons.
         self.has_withheld = False  # Whether this block's notes have a cell or conditional content.
         self.cell_options: Options = {}  # From the front matter.
         self.has_comment = False  # Whether `markup` has found one in this block.
@@ -48,6 +56,7 @@ class Cursor:
         self.fragment_end = 0  # The number of lines on the screen at this block's last fragment comment.
         self.divider_levels: Collection[int] = ()  # Of the headings that start a deck's slides.
         self.hidden_level = 0  # Of the heading that has hidden the text below it.
+        self.skipped_hidden_level = 0  # The same, for a heading inside the current block of notes.
         self.has_separator = False
         self.last_separated = 0  # The index of the first block since the last separator or hidden slide.
         self.ends_of_notes: list[int] = []  # The numbers of the lines at which a heading or directive ended notes.
@@ -70,7 +79,7 @@ class Cursor:
     @property
     def is_only_a_note(self) -> bool:
         """Whether a directive or a question here may be part of a slide that is in the notes, and so has no effect."""
-        return self.is_in_closed_notes or (bool(self.notes) and self.is_conditional)
+        return self.is_in_closed_notes or (bool(self.notes) and self.is_conditional and not self.is_closed_fence)
 
     def start_block(self, line_number: int, is_hidden: bool) -> None:
         """Start the next slide. The headings of a hidden slide start hidden blocks, up to the next dashes."""

@@ -15,6 +15,11 @@ FENCED_NOTES = re.compile(
 )
 PLAIN_FENCE = re.compile(r"\s*:{3,}\s*\{?\.?notes\}?")
 CARET_NOTES = re.compile(r"\^(?![\^[{\d])(.*)")  # As in Deckset. The exceptions are footnotes and math.
+CONDITIONAL = (
+    'is read as "::: notes", so only you see its block. Conditional content shows only if it is ".content-visible" '
+    'with just when-format="revealjs" or "html"'
+)
+UNASKED = "is part of a question in your notes, so it isn't asked"
 READ_AS = 'is read as "{}", so only you see it and the text below it'
 
 
@@ -43,9 +48,10 @@ def take_note(cursor: Cursor, line: Line) -> bool:
     elif opens_block:
         _start(cursor, Notes.FENCED, line.number, "")
         cursor.is_plain_fence = bool(PLAIN_FENCE.fullmatch(text))
+        cursor.is_closed_fence = cursor.next - 1 in cursor.colon_blocks
         if quarto.is_withheld(text):
             cursor.is_conditional = cursor.has_withheld = cursor.block.has_text = True
-            cursor.report(line.number, 'is read as "::: notes", so only you see its block')
+            cursor.report(line.number, CONDITIONAL)
     else:
         return False
     return True
@@ -91,8 +97,16 @@ def _continue(cursor: Cursor, line: Line) -> None:
     notes.append(line)
     if NOTES.match(line.text) and cursor.notes is Notes.DECORATED:
         cursor.notes = Notes.PLAIN
-    if cursor.notes is Notes.FENCED and not cursor.is_plain_fence and _starts_notes(line.text.rstrip()):
-        cursor.notes = Notes.PLAIN  # Its author may count on this line, and not on the block, to keep the rest private.
-    is_answer = line.text.startswith("- [x]") and any(note.text.startswith("?") for note in notes[-20:])
-    if is_answer and not cursor.is_only_a_note:
+    if cursor.is_conditional and PLAIN_FENCE.fullmatch(line.text.rstrip()):
+        cursor.inner_notes_end = max(cursor.inner_notes_end, cursor.colon_blocks.get(cursor.next - 1, 0))
+    is_in_plain_fence = cursor.is_plain_fence or cursor.next <= cursor.inner_notes_end
+    if cursor.notes is Notes.FENCED and not is_in_plain_fence and _starts_notes(line.text.rstrip()):
+        # Its author may count on this line, and not on the block, to keep the rest private.
+        is_decorated = cursor.is_conditional and not (NOTES.match(line.text) or "???" in line.text)
+        cursor.notes = Notes.DECORATED if is_decorated else Notes.PLAIN
+    if not (line.text.startswith("- [x]") and any(note.text.startswith("?") for note in notes[-20:])):
+        return
+    if cursor.is_only_a_note:
+        cursor.report(line.number, UNASKED)
+    else:
         cursor.block.mistakes[line.number] = 'is part of a question in the notes. Move the question above "Note:"'

@@ -8,7 +8,7 @@ from webapp.classroom.slides.plan_blocks import Block
 from webapp.classroom.slides.plan_lines import HEADING, LIST_ITEM, Line, Omission
 from webapp.classroom.slides.reader.cursor import Cursor, Notes
 
-IGNORED = "has a pause, which is ignored on the opening screen, beside a run and in a work period. All the text shows"
+IGNORED = "has a pause, which is ignored on the opening screen, beside a run and in a work period"
 TOO_MANY = f"takes its slide over {MAX_PAUSES} pauses, so it appears with the last of them"
 
 

@@ -1,12 +1,11 @@
 """The instructor's own question, and its list of options."""
 
 import re
-from itertools import takewhile
 
 from webapp.classroom.slides import plan_leaks, plan_markup
 from webapp.classroom.slides.plan_blocks import OwnQuestion
 from webapp.classroom.slides.plan_lines import OPTION, Line, without_code
-from webapp.classroom.slides.plan_notes import DECORATED_NOTES
+from webapp.classroom.slides.reader import option_lists
 from webapp.classroom.slides.reader.cursor import Cursor, Notes
 
 MISPLACED_COMMENT = 'has a comment that would be shown. Put all of it, from "<!--" to "-->", on a line of its own'
@@ -16,8 +15,13 @@ DETAILS_IN_OPTION = (
     "without indenting it. If it's only the tag's name, put it in backticks"
 )
 MARKERS = re.compile(r"\s*[-*+•?]\s*(?:\[[ xX]?\]\s*)?")
-MAX_OPTION_LINES = 20  # An option is too short to take more.
-PRIVATE_STARTS = ("<!--", "<aside", "<div", "???", ":::")
+NO_OPTION = "is no part of the options, so the vote doesn't show it. If it should be, {}"
+BELOW_OPTIONS = NO_OPTION.format("delete the blank line above it")
+NESTED_IN_OPTION = NO_OPTION.format("indent it like the first option")
+KEPT_AS_OPTION = (
+    'is shown with the options, like the rest of its list, because the question would otherwise lose an "[x]" or have '
+    "only one option. To hold back an explanation, put it below the options and a blank line"
+)
 
 
 def take_question(cursor: Cursor, line: Line) -> bool:
@@ -33,8 +37,7 @@ def take_question(cursor: Cursor, line: Line) -> bool:
     whole = line.text.rstrip()
     text = _cut_at_pause(whole)
     question = cursor.question
-    is_below = question and (_pauses_below_options(cursor, question, whole) or _is_paragraph_below(cursor, whole))
-    if question and not is_below and _continue(question, text):
+    if question and not _ends_options(cursor, question, whole) and _continue(cursor, question, text):
         if "<details" in without_code(whole).lower():
             cursor.block.mistakes[line.number] = DETAILS_IN_OPTION
         _check(cursor, line)
@@ -42,6 +45,7 @@ def take_question(cursor: Cursor, line: Line) -> bool:
         cursor.notes = None
         cursor.question = OwnQuestion(line.number, prompt=text.removeprefix("?").strip())
         cursor.block.questions.append(cursor.question)
+        cursor.explanation = option_lists.find_explanation(cursor.lines, end)
         _check(cursor, line)
     else:
         return False
@@ -77,12 +81,15 @@ def _pauses_below_options(cursor: Cursor, question: OwnQuestion, text: str) -> b
     return is_bullet and is_new_list and len(question.options) > 1
 
 
-def _is_paragraph_below(cursor: Cursor, text: str) -> bool:
-    """Return whether a line starts a paragraph below the last option. It's no part of that, even if it is indented."""
-    if not text or cursor.lines[cursor.next - 2].text.strip():
+def _ends_options(cursor: Cursor, question: OwnQuestion, text: str) -> bool:
+    if not text:
         return False
-    rest = (line.text for line in cursor.lines[cursor.next - 1 : cursor.next + MAX_OPTION_LINES])
-    return not any(map(OPTION.fullmatch, takewhile(lambda each: not each[:1].strip() or OPTION.fullmatch(each), rest)))
+    if _pauses_below_options(cursor, question, text):
+        return True
+    is_below = cursor.next - 1 in cursor.explanation.below and len(question.options) > 1  # "%%" can hide an option.
+    if is_below:
+        cursor.report(cursor.lines[cursor.next - 1].number, BELOW_OPTIONS)
+    return is_below
 
 
 def _starts_question(cursor: Cursor, text: str) -> bool:
@@ -92,18 +99,24 @@ def _starts_question(cursor: Cursor, text: str) -> bool:
     return not cursor.dialect.is_deck or text.startswith("? ") or bool(OPTION.fullmatch(below))
 
 
-def _continue(question: OwnQuestion, text: str) -> bool:
+def _continue(cursor: Cursor, question: OwnQuestion, text: str) -> bool:
     """Add a line to a question's list of options, and return True. Return False if the line ends the list."""
-    if not text:  # The list may have blank lines in it.
-        return True
-    is_private = DECORATED_NOTES.match(text) or text.lstrip().lower().startswith(PRIVATE_STARTS)
-    if option := OPTION.fullmatch(text):
+    index = cursor.next - 1
+    number = cursor.lines[index].number
+    if index == cursor.explanation.kept:
+        cursor.report(number, KEPT_AS_OPTION)
+    if index in cursor.explanation.nested:
+        if index - 1 not in cursor.explanation.nested:
+            cursor.report(number, NESTED_IN_OPTION)
+        markup = plan_markup.MarkupReader([Line(number, text.strip())], cursor.dialect.is_deck).read(0)
+        cursor.show(Line(number, markup.text))
+    elif option := OPTION.fullmatch(text):
         question.bullets.add(text.lstrip()[0])
         question.options.append(plan_leaks.normalize_option((option[1] or "").strip()))
-    elif text[0].isspace() and question.options and not is_private:  # An option can wrap onto indented lines.
+    elif question.options and option_lists.is_wrapped(text):
         question.options[-1] = plan_leaks.normalize_option(f"{question.options[-1][:1_000]} {text.strip()}")
     else:
-        return False
+        return not text  # The list may have blank lines in it.
     return True
 
 

@@ -4,8 +4,10 @@ import re
 from itertools import pairwise
 
 from lessons.authoring.params import truncate
-from webapp.classroom.limits import MAX_SLIDES
+from webapp.classroom.limits import MAX_SLIDES, MAX_TEXT_BESIDE_RUN
+from webapp.classroom.slides import plan_directives, quarto, slide_html
 from webapp.classroom.slides.dialects import VERTICAL_SEPARATOR
+from webapp.classroom.slides.plan_blocks import Block
 from webapp.classroom.slides.plan_lines import HEADING, LIST_ITEM, Line, without_code
 from webapp.classroom.slides.plan_notes import NOTES
 from webapp.classroom.slides.reader import settings
@@ -14,12 +16,14 @@ from webapp.classroom.slides.reader.cursor import Cursor
 # remark's pause, Marp's longer lines, and the usual choices for reveal.js's vertical slides.
 OTHER_SEPARATOR = re.compile(r"--|-{5,}|-v-|--+ ?v-*", re.IGNORECASE)
 HIDDEN_HEADING = re.compile(r"""\{[^{}]{0,200}visibility=["“']?hidden\b[^{}]{0,200}+\}""")
+OWN_ATTRIBUTES = re.compile(r"(?<![\])])\{[^{}]{0,400}+\}\s*+$")  # A heading's, and not those of a span or an image.
 UNTITLED_HEADING = re.compile(r"(?P<hashes>##?)")
 UNDERLINE = re.compile(r"=+|-{4,}")  # Makes the line above it a heading. Exactly three dashes separate slides instead.
 HEADING_IN_NOTES = (
     'starts no slide, because it is in your notes. Only notes in "::: notes" or a comment can end above it'
 )
 IN_CLOSED_NOTES = 'starts no slide, because it is inside a ":::" block of notes'
+LATE_BREAK = 'is inside a ":::" block of notes, so its slide starts below the block'
 RUN_BETWEEN_SLIDES = "could belong to the slide above it or to the one below. Put it directly below its own heading"
 TOO_MANY = f"starts no slide, because the deck would have over {MAX_SLIDES}. Outside notes, it is a pause"
 
@@ -86,7 +90,7 @@ def divide_at_heading(cursor: Cursor, line: Line) -> None:
         cursor.report(line.number, HEADING_IN_NOTES)
     if cursor.notes and (cursor.dialect.is_deck or level > 2):
         return
-    hides = HIDDEN_HEADING.search(without_code(line.text))
+    hides = _is_hidden_heading(cursor, line.text)
     if cursor.dialect.is_deck and cursor.is_in_colons and not hides:
         return  # It names a callout or a tab.
     if level <= cursor.hidden_level and heading.re is HEADING:
@@ -105,19 +109,72 @@ def divide_at_heading(cursor: Cursor, line: Line) -> None:
         cursor.last_separated = len(cursor.blocks) - 1
 
 
+def _is_hidden_heading(cursor: Cursor, text: str) -> bool:
+    prose = without_code(text)
+    attributes = OWN_ATTRIBUTES.search(prose) if cursor.dialect.is_deck else None
+    return bool(HIDDEN_HEADING.search(prose) or (attributes and quarto.is_withheld(attributes[0])))
+
+
 def _has_content(cursor: Cursor) -> bool:
     """Return whether the current block is a slide. A hidden cell alone, such as a deck's setup, makes none."""
     block = cursor.block
     return bool(block.screen or block.questions or (block.directive_line_number and cursor.has_withheld))
 
 
-def report_in_closed_notes(cursor: Cursor, line: Line) -> None:
-    """List a line that would start a slide anywhere else, in case its block was meant to end above it."""
+def skip_in_closed_notes(cursor: Cursor, line: Line) -> None:
+    """List and remember a line that would start a slide anywhere else, in case its block was meant to end above it."""
     text = line.text.rstrip()
     dialect = cursor.dialect
     divides = dialect.divides_at_headings or cursor.divider_levels or not dialect.is_deck
-    if dialect.separator.fullmatch(text) or (divides and is_slide_heading(text)):
-        cursor.report(line.number, IN_CLOSED_NOTES)
+    is_separator = dialect.separator.fullmatch(text)
+    if is_separator or (divides and is_slide_heading(text)):
+        cursor.report(line.number, LATE_BREAK if cursor.notes_end in cursor.late_breaks else IN_CLOSED_NOTES)
+    if is_separator or _is_other_break(cursor, text):
+        cursor.block.skipped_breaks.add(cursor.notes_end)
+    level = len(heading["hashes"]) if (heading := HEADING.fullmatch(text)) else 0
+    if is_separator or 0 < level <= cursor.skipped_hidden_level:
+        cursor.skipped_hidden_level = 0
+    if level and HIDDEN_HEADING.search(text) and (cursor.is_conditional or not dialect.is_deck):
+        cursor.skipped_hidden_level = cursor.skipped_hidden_level or level
+        cursor.block.skipped_breaks.add(cursor.notes_end)
+
+
+def _is_other_break(cursor: Cursor, text: str) -> bool:
+    """Return whether a line other than dashes would end notes that weren't in a block."""
+    if own_separator := cursor.dialect.own_separator:
+        heading = HEADING.fullmatch(text)
+        return bool(own_separator.fullmatch(text) or (heading and len(heading["hashes"]) in cursor.divider_levels))
+    is_comment = text.lstrip().startswith("<!--")
+    return is_slide_heading(text) or (is_comment and plan_directives.is_directive(text.strip("<!-> ").split()))
+
+
+def divide_below_notes(cursor: Cursor) -> None:
+    """Start a slide below the line that was just read, if that ends a block of notes whose break still counts."""
+    index = cursor.next - 1
+    number = cursor.lines[index].number + 1
+    if index in cursor.late_breaks:
+        cursor.start_block(number, cursor.block.is_hidden)
+    if cursor.skipped_hidden_level and index >= cursor.notes_end:  # The rest of a hidden heading's text stays hidden.
+        if not cursor.block.is_hidden:
+            notes = cursor.notes
+            cursor.start_block(number, is_hidden=True)
+            cursor.notes, cursor.hidden_level = notes, cursor.skipped_hidden_level
+        cursor.skipped_hidden_level = 0
+
+
+def find_late_breaks(opening: Block, items: list[Block]) -> set[int]:
+    """Return the indexes of the lines that end the blocks of notes whose slides must start below them after all.
+
+    A break in a block of notes starts no slide, unless the text on its two sides can't be one slide.
+    """
+    blocks = (block for block in (opening, *items) if block.skipped_breaks)
+    return {index for block in blocks if _is_overfull(block, block is opening) for index in block.skipped_breaks}
+
+
+def _is_overfull(block: Block, is_opening: bool) -> bool:
+    has_extra_question = len(block.questions) + bool(block.directive.question) > (0 if is_opening else 1)
+    crowds_run = bool(block.directive.url) and len(block.screen_text) > MAX_TEXT_BESIDE_RUN
+    return bool(block.mistakes) or has_extra_question or crowds_run or slide_html.is_too_long(block.screen_text)
 
 
 def divide_at_directive(cursor: Cursor, line_number: int, has_run: bool) -> None:
@@ -129,6 +186,8 @@ def divide_at_directive(cursor: Cursor, line_number: int, has_run: bool) -> None
         return
     block = cursor.block
     divide_at_heading(cursor, below._replace(number=line_number))
+    if is_slide_heading(below.text):
+        cursor.has_withheld = False  # A hidden cell above the directive mustn't part it from its heading.
     if has_run and cursor.block is not block and block.screen:  # A run holds back the text of whichever slide it's on.
         (block if cursor.block.is_hidden else cursor.block).mistakes[line_number] = RUN_BETWEEN_SLIDES
 

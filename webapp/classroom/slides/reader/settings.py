@@ -11,7 +11,10 @@ from webapp.classroom.slides.slide_settings import Settings
 
 SKIPPED = "has another tool's settings, which are skipped"
 INCLUDES_FILE = "includes another file, which is left out"
-UNSHOWN_PICTURE = 'has a background picture, which is left out. To show it, write "![](path)" on the slide instead'
+UNSHOWN_PICTURE = (
+    'has a background picture, which is left out. To show it, write "![](path)" on the slide instead, '
+    "and drop its file in the editor"
+)
 
 
 def read(cursor: Cursor) -> None:
@@ -49,6 +52,8 @@ def use_comment(cursor: Cursor, number: int, text: str, settings: Settings) -> N
     is_hidden = target in (".slide", ".element") and plan_markup.is_hidden(attributes, cursor.markup.hidden_selectors)
     if _hides_slide(cursor, settings) or (is_hidden and target == ".slide"):
         _hide_slide(cursor, number)
+        if image := plan_markup.find_background_image(attributes):  # The plan keeps its file.
+            _add_image(cursor.block, number, image)
     elif is_hidden:
         cursor.report(number, "hides the text before it, which stays hidden")
         removed = _remove_last_element(cursor, number)

@@ -1,5 +1,7 @@
 """Hand each line of a plan to the first module that takes it."""
 
+from collections.abc import Collection
+
 from webapp.classroom.limits import MAX_SLIDES
 from webapp.classroom.slides import quarto
 from webapp.classroom.slides.dialects import Dialect
@@ -13,9 +15,18 @@ from webapp.util.scheduling import yield_to_others
 CUT_SHORT = 'may be the end of a note that an earlier "-->" cut short. Write the arrow in that note as "->"'
 
 
-def split(lines: list[Line], start: int, front_matter: Settings | None, dialect: Dialect, root: str) -> Cursor:
+def split(
+    lines: list[Line],
+    start: int,
+    front_matter: Settings | None,
+    dialect: Dialect,
+    root: str,
+    late_breaks: Collection[int] = (),
+) -> Cursor:
     """Read from the line at index `start` on. The result's `blocks` include the empty and hidden ones."""
-    cursor = Cursor(lines if dialect.is_deck else separators.rewrite_underlined_headings(lines), dialect, root)
+    cursor = Cursor(
+        lines if dialect.is_deck else separators.rewrite_underlined_headings(lines), dialect, root, late_breaks
+    )
     cursor.next = start
     if front_matter:
         cursor.cell_options = quarto.read_yaml_options(line.text for line in lines[start : front_matter.end])
@@ -29,6 +40,7 @@ def split(lines: list[Line], start: int, front_matter: Settings | None, dialect:
         cursor.next += 1
         _add(cursor, cursor.lines[index])
         cursor.colons_end = max(cursor.colons_end, cursor.colon_blocks.get(index, 0))
+        separators.divide_below_notes(cursor)
         if cursor.next % 200 == 0:
             yield_to_others()  # A long deck mustn't hold up another class's votes.
     if not dialect.is_deck:
@@ -41,7 +53,7 @@ def _add(cursor: Cursor, line: Line) -> None:
         code_blocks.add(cursor)
         return
     if cursor.is_in_closed_notes:
-        separators.report_in_closed_notes(cursor, line)
+        separators.skip_in_closed_notes(cursor, line)
         if comments.take_comment(cursor, line):
             return
     else:
@@ -66,6 +78,8 @@ def _is_plain_note(cursor: Cursor, text: str) -> bool:
 
 def _add_markup(cursor: Cursor, line: Line) -> None:
     markup = cursor.markup.read(cursor.next - 1)
+    if markup.has_conditional_element and markup.end > cursor.next:
+        cursor.block.skipped_breaks.add(markup.end - 1)
     cursor.next = markup.end
     if markup.text.strip() or not markup.comments:
         _add_text(cursor, Line(line.number, markup.text, pauses=tuple(markup.pauses)))

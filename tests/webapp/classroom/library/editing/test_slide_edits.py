@@ -5,6 +5,8 @@ import pytest
 from tests.markup import parse_html
 from tests.webapp.classroom.conftest import JSON, KEY
 from webapp.classroom.library import plan_library
+from webapp.classroom.library.editing import image_edits
+from webapp.classroom.library.editing.slide_edits import Draft
 from webapp.classroom.plans import lesson_plans
 
 CODE = "```python\njob = q.claim()\n# send it\n---\n\nsend(job)\n```"
@@ -179,7 +181,7 @@ def test_an_address_in_code_or_in_a_sentence_or_of_another_page_stays_as_it_is(a
         ("# T\n## One\n|A|B|\n|-|-|\n|1|2|¦\n|3|4|\n", "|3|4|"),
         ("# T\n## One\nA\n\n? Why\n- B¦\n- [x] C\n", "A"),
         ("# T\n## One\nA\n\n? Why\n- B\n- [x] C\n¦", "A"),
-        ("# T\n## One\n? Why\n- B\n- [x] C\n\nD\n\nNote: E¦\n", "## One"),
+        ("# T\n## One\n? Why\n- B\n- [x] C\n\nD\n\nNote: E¦\n", "D"),
         ("# T\n## One\n? Why\n- B\n- [x] C\n\n--\nD¦\n", "D"),
         (f"{DECK}layout: center¦\n---\n# One\n", "# One"),
         ("¦# T\n## One\n", "# T"),
@@ -196,14 +198,43 @@ def test_an_image_goes_in_the_notes_when_asked(author):
     assert text == f"# 🎉\n## One\nA\n\nNote: B\n\n{IMAGE}\n\nC\n"
 
 
-def test_an_image_goes_below_a_question_only_when_asked(author):
-    start, image = (
-        "# T\n## One\n? Why\n- B\n- [x] C\n\nD",
-        {"add": "image", "name": "fig.png", "path": "images/new.png"},
-    )
+NEW_IMAGE = {"add": "image", "name": "fig.png", "path": "images/new.png"}
+ASKED = "? Why\n- B\n- [x] C"
 
-    assert f"{IMAGE}\n\n? Why" in edit(author, f"{start}¦\n", **image)
-    assert take_offer(author, f"{start}¦\n", **image) == f"{start}\n\n{IMAGE}\n"
+
+def test_an_image_goes_directly_below_a_question_only_when_asked(author):
+    start = f"# T\n## One\n{ASKED}"
+
+    assert f"{IMAGE}\n\n? Why" in edit(author, f"{start}¦\n", **NEW_IMAGE)
+    assert take_offer(author, f"{start}¦\n", **NEW_IMAGE) == f"{start}\n\n{IMAGE}\n"
+
+
+@pytest.mark.parametrize("below", ["D¦", "D\n¦", "¦D", "- D¦", "```\nD¦\n```", "D\n\nNote: E¦"])
+def test_an_image_in_an_explanation_waits_with_it(author, below):
+    text = edit(author, f"# T\n## One\nA\n\n{ASKED}\n\n{below}\n", **NEW_IMAGE)
+
+    assert text.index(IMAGE) > text.index("[x] C")
+
+
+@pytest.mark.parametrize(
+    ("body", "message", "is_above"),
+    [
+        (f"{ASKED}\n\nD", image_edits.AFTER_RESULTS, False),
+        ("<!-- quiz/what-a-queue-speeds-up -->", image_edits.AFTER_RESULTS, False),
+        (f"<!-- /redelivery -->\n{ASKED}", image_edits.ADDED, False),
+        (f"<!-- work /build -->\n{ASKED}", image_edits.ADDED, True),
+        (f"<!-- work /build -->\n{ASKED}\n\nD", image_edits.WITH_WORK, False),
+        (f"<!-- /practice/full-jitter -->\n{ASKED}", image_edits.ADDED, True),
+        (f"<!-- /practice/full-jitter -->\n{ASKED}\n\nD", image_edits.AS_NOTE, False),
+    ],
+)
+def test_the_image_button_says_when_its_item_shows_the_image(app, body, message, is_above):
+    text = f"# T\n## One\n{body}"
+    with app.test_request_context():
+        added = image_edits.add_image(Draft(text), len(text), "fig.png", "images/new.png")
+
+    assert (added.message, added.offer) == (message, None)
+    assert (f"{IMAGE}\n\n? Why" in added.changes[0].apply(text)) == is_above
 
 
 def test_a_file_fills_in_for_one_missing_path_and_asks_which(author):

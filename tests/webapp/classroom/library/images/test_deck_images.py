@@ -97,3 +97,9 @@ def test_the_preview_says_that_a_background_picture_is_left_out(setting, is_pict
     left_out = lesson_plans.review(f"{DECK}{setting}\n\n---\n# After").left_out
 
     assert (Omission(8, UNSHOWN_PICTURE) in left_out) == is_picture
+
+
+def test_a_slide_that_one_comment_hides_and_gives_a_background_keeps_it(author):
+    text = f'{DECK}A\n\n---\n<!-- .slide: data-visibility="hidden" data-background-image="red.png" -->\nB'
+
+    assert "red.png" in list_download(author, upload(author, {"slides.md": text, "red.png": RED}))
