@@ -152,6 +152,10 @@ def test_an_explanation_in_the_list_is_no_option_unless_the_question_needs_it(op
     assert set(listed(text).values()) - {SKIPPED} == {message} - {None}
 
 
+def test_an_option_that_is_commented_out_is_not_one_of_the_two_that_a_question_needs():
+    assert not lesson_plans.review(f"{PLAN}? Who?\n- A\n- %%B%%\n  - C").problems
+
+
 def test_an_explanation_that_a_run_has_no_room_for_is_a_note():
     text = f"{PLAN}<!-- /redelivery -->\n{'A' * 200}\n\n{QUESTION}\n- {'PRIVATE ' * 10}"
 

@@ -4,6 +4,7 @@ The options end at the first blank line after two of them that have no blank lin
 in an option is no option. If that would leave out an "[x]", or leave only one option, the whole list is options.
 """
 
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
@@ -12,6 +13,7 @@ from webapp.classroom.slides.plan_lines import OPTION, Line
 from webapp.classroom.slides.plan_notes import DECORATED_NOTES
 
 PRIVATE_STARTS = ("<!--", "<aside", "<div", "???", ":::")
+COMMENT = re.compile(r"\s*+(?:<!--|%%|[-*+•]\s*+%%.*%%$)")  # The last is an option that is commented out.
 NESTING = 2  # As in Markdown, one stray space doesn't nest a bullet.
 
 
@@ -62,7 +64,7 @@ def _read_list(lines: list[Line], start: int) -> Iterator[tuple[int, str]]:
     """Yield the index and text of each line of a list, other than its comments."""
     for index in range(start, len(lines)):
         text = lines[index].text.rstrip().expandtabs(4)
-        if text.lstrip().startswith(("<!--", "%%")):
+        if COMMENT.match(text):
             continue
         if lines[index].is_code or (text and not OPTION.fullmatch(text) and not is_wrapped(text)):
             return
