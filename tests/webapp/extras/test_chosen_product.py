@@ -79,10 +79,18 @@ def test_products_button_says_which_of_the_examples_settings_it_changed(client, 
     assert "Job expiry: Never (was 2 min 30 s)" in list_changes(in_celery)
     summary = in_celery.select_one("[data-testid=dropped] summary").text
     assert "The example had Lease: 5 min · Job expiry: 2 min 30 s." in summary
-    assert "Job expiry: 4 d (was 2 min 30 s)" in list_changes(choose(client, in_celery, "sqs"))
-
-    typed_again = choose(client, in_celery, "celery", expiry="2m")
+    typed_again = choose(client, in_celery, "sqs", expiry="2m")
     assert "expiry" not in typed_again.select_one("[data-testid=dropped]").text
+
+
+def test_each_press_of_a_products_button_lists_only_what_that_press_changed(client, soup):
+    in_celery = choose(client, soup(soup("/troubleshoot/job-expired").select_one(".run-links a")["href"]), "celery")
+    in_sqs = choose(client, in_celery, "sqs")
+
+    assert {"Job expiry: 4 d (was Never)", "Lease: 30 s (was 1 h)"} <= set(list_changes(in_sqs))
+    assert "The example had" not in in_sqs.select_one("[data-testid=dropped]").text
+    assert "Job expiry: Never (was 4 d)" in list_changes(choose(client, in_sqs, ""))
+    assert not list_changes(choose(client, in_sqs, "sqs"))
 
 
 @pytest.mark.parametrize(
@@ -104,7 +112,6 @@ def test_setting_with_the_same_value_is_not_reported_as_changed(client, soup):
 
     assert not any(change.startswith("Lease:") for change in list_changes(in_sqs))
     assert "Lease: 1 h (was 30 s)" in list_changes(choose(client, in_sqs, "celery"))
-    assert not choose(client, in_sqs, "").select("[data-testid=dropped]")
 
 
 def test_only_valid_settings_can_be_reported_as_changed(soup):
