@@ -12,6 +12,7 @@ reasons          why it went wrong: each reason's sentence and troubleshooting c
 diagnosis        the run's status. Every page gets it from here
 advice           the fix for each finding, quoted from its cause
 calculators      the causes whose fix is a number, each with its formula
+fix_checks       whether such a number would fix a whole run, and not only the numbers in its form
 cause_runs       the broken and the fixed run on a cause's page
 form, captions, diagram, charts, export   what the pages and the command line show
 """

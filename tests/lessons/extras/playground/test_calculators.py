@@ -107,7 +107,11 @@ def test_cost_of_the_recommended_value(slug, query, value, says):
 @pytest.mark.parametrize(
     ("slug", "query", "numbers"),
     [
-        ("lease-expires-in-prefetch", "workers=2&slots=4&prefetch=9", {"workers": 8, "prefetch": 3}),  # for each slot
+        (
+            "lease-expires-in-prefetch",
+            "workers=2&slots=4&prefetch=9&duration=20s",
+            {"workers": 8, "prefetch": 3},
+        ),  # for each slot
         ("job-timeout", "duration=2s&prefetch=3&timeout=1m", {"duration": 2_000, "timeout": 60_000}),
         ("job-timeout", "duration=2s&prefetch=3&timeout=1m&batch=whole", {"duration": 8_000}),
         ("delayed-job-outlasts-lease", "delay=1m&jobs=2&workers=3", {"jobs": 1}),
