@@ -5,7 +5,7 @@ from flask import Flask
 from webapp.extras.playground import views as playground
 from webapp.extras.real_queues import views as real_queues
 from webapp.extras.troubleshoot import views as troubleshoot
-from webapp.extras.troubleshoot.search import search_with_causes
+from webapp.extras.troubleshoot.search import list_search_fields, search_with_causes
 from webapp.http import embeds
 
 
@@ -16,3 +16,4 @@ def install(app: Flask) -> None:
     app.register_blueprint(troubleshoot.bp)
     embeds.register(app, playground.bp, real_queues.bp)
     app.extensions["get_search"] = search_with_causes
+    app.extensions["list_search_fields"] = list_search_fields

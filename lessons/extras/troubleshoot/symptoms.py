@@ -67,8 +67,9 @@ CLUES = [clue for question in QUESTIONS for clue in question.answers]
 class Symptom:
     """Something that people notice. `icon` is a Lucide name, and `keywords` are other ways to say it.
 
-    A search that matches the regular expression `pattern` favors its causes. `clues` names the answers that its
-    questions offer, and `also_check` is Markdown about causes that are too simple to need a page of their own.
+    A search that matches the regular expression `pattern` leads with its questions, and favors its causes. `clues`
+    names the answers that those questions offer, and `also_check` is Markdown about causes that are too simple to need
+    a page of their own.
     """
 
     slug: str
@@ -114,7 +115,8 @@ SYMPTOMS = (
         "It's stuck, was killed or gave up before it finished.",
         "pause",
         "not running, not processed, not executed, stuck",
-        r"stuck|never|(not|t) (being |getting )?(run|start|process|execut|pick|consum)\w*",
+        r"stuck|hangs?|hanging|hung|frozen|freez\w*|unresponsive|forever|never"
+        r"|(not|t|stops?|stopped) (being |getting )?(run|start|process|execut|pick|consum|receiv|deliver|respond)\w*",
         "no-trace waiting-idle waiting-busy started crash deploy lock-lost timeout not-found error unexplained done  "
         "slow delayed recurring one-type many all few",
     ),
@@ -124,7 +126,7 @@ SYMPTOMS = (
         "It worked, but minutes or hours after it should have.",
         "clock",
         "delayed, slow to start, long wait, clock skew",
-        r"late|slow\w*|latency|delayed (by|for)|too long",
+        r"late|slow\w*|latency|delayed (by|for)|too long|long waits?",
         "waiting-idle waiting-busy received crash deploy error  delayed recurring one-type many all few",
         "If a job is always off by whole hours, check the scheduler's time zone and daylight saving time. "
         "If it's always off by some other amount, compare the clocks of the app's and the workers' machines.",
@@ -135,7 +137,8 @@ SYMPTOMS = (
         "It's gone, with no error and no result.",
         "eye-off",
         "missing, disappeared, vanished, dropped",
-        r"lost|los(e|es|ing|s)|disappear\w*|vanish\w*|dropped|missing (jobs?|tasks?|messages?|events?)",
+        r"lost|los(e|es|ing|s)|disappear\w*|vanish\w*|dropped|missing (jobs?|tasks?|messages?|events?)"
+        r"|(jobs?|tasks?|messages?|events?) (\w+ )?missing",
         "no-trace started crash deploy not-found error unexplained done  slow delayed recurring one-type many all few",
         "If each consumer gets only some of the messages, they share a queue and need [one each](/fan-out). "
         "If you publish to a topic or an exchange, check that a matching subscription or binding existed at the time.",
@@ -146,7 +149,7 @@ SYMPTOMS = (
         "The work was done, and the queue says that it wasn't.",
         "circle-question-mark",
         "marked as failed although it succeeded, false failure, failed but completed",
-        r"fail\w* (\w+ ){0,3}(but|although|though|yet) (\w+ ){0,3}(succe|finish|complet)\w*",
+        r"fail\w* (\w+ ){0,3}(but|although|though|yet) (\w+ ){0,3}(succe|finish|complet)\w*|false failures?",
         "crash deploy lock-lost timeout error unexplained",
     ),
     Symptom(
@@ -164,7 +167,7 @@ SYMPTOMS = (
         "The queue gets longer and never catches up.",
         "trending-up",
         "queue backed up, piling up",
-        r"backlog|grow\w*|pil(e|es|ing) up|build\w* up|accumulat\w*|falling behind|keep up",
+        r"backlog|grow\w*|pil(e|es|ing) up|build\w* up|accumulat\w*|back(ed|ing|s) up|falling behind|keep up",
         "waiting-idle waiting-busy started crash deploy same-error error  recurring one-type many all",
     ),
     Symptom(
@@ -173,7 +176,7 @@ SYMPTOMS = (
         "Failures lead to more calls, and more failures.",
         "zap",
         "retry storm, overload, too many retries",
-        r"429|rate limit\w*|throttl\w*|storm|herd|hammer\w*|overwhelm\w*",
+        r"429|rate limit\w*|throttl\w*|storm|herd|hammer\w*|overwhelm\w*|too many retries",
         "throttled waves tight-loop same-error error",
     ),
 )

@@ -30,9 +30,12 @@ bp = Blueprint("troubleshoot", __name__)
 
 
 @bp.context_processor
-def search_context() -> dict[str, bool]:
-    """Make a search that begins on any of these pages list the causes first."""
-    return {"causes_first": True}
+def search_context() -> dict[str, dict[str, str]]:
+    """Make a search that begins on any of these pages list the causes first, and keep the chosen product."""
+    fields = {"first": "causes"}
+    if request.args.get("with") in causes.stacks():
+        fields["with"] = request.args["with"]
+    return {"search_fields": fields}
 
 
 @bp.app_context_processor
