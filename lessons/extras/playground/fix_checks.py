@@ -53,6 +53,8 @@ def slots_keep_up(result: SystemResult, fixed: SystemSettings) -> bool:
     if busy >= NEARLY_FULL * slots:
         return False
     wait_ms = _pause_ms(result, fixed) + _queueing_ms(result, fixed, slots)
+    if result.counts.failures and wait_ms + _retrying_ms(result, fixed) > (fixed.expiry_ms or math.inf):
+        return False  # Jobs could still expire between their attempts, however many slots there are.
     quickest_ms = min(each.duration_ms for each in fixed.job_types)
     return wait_ms <= max(MINUTE, min(LATE_MS, QUICK_FACTOR * quickest_ms))
 
@@ -86,6 +88,12 @@ def _pause_ms(result: SystemResult, settings: SystemSettings) -> float:
     if settings.deploy_at_ms is None:
         return settings.outage_for_ms
     return settings.outage_for_ms + min(settings.grace_ms, result.longest_job_ms) + settings.downtime_ms
+
+
+def _retrying_ms(result: SystemResult, settings: SystemSettings) -> int:
+    """Return the longest time that a job can spend on its attempts and on the delays between them."""
+    delay_ms = (settings.lease_ms or 0) if settings.retry == "lease" else _longest_delay_ms(result, settings)
+    return settings.max_attempts * (result.longest_job_ms + delay_ms)
 
 
 def _queueing_ms(result: SystemResult, settings: SystemSettings, slots: int) -> float:

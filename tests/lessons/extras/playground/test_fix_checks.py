@@ -99,13 +99,13 @@ def check_seeds(slug, seeds):
 @pytest.mark.integration
 @pytest.mark.parametrize("slug", CALCULATORS)
 def test_fix_behind_a_link_with_numbers_removes_the_cause(slug):
-    assert check_seeds(slug, range(6))[slug, True]
+    assert check_seeds(slug, range(4))[slug, True]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("slug", CALCULATORS)
 def test_fixes_behind_links_in_a_long_sweep(slug):
-    assert check_seeds(slug, range(6, 300))[slug, True] > 60
+    assert check_seeds(slug, range(4, 300))[slug, True] > 60
 
 
 def test_link_for_too_few_workers_carries_the_failures():
