@@ -107,10 +107,22 @@ def _queueing_ms(result: SystemResult, settings: SystemSettings, slots: int) -> 
         runs = _runs_per_job(result, settings, job_type)
         burst = job_type.jobs if job_type.is_endless else totals.jobs
         wait_ms += math.ceil(burst / slots) * runs * totals.longest_ms
-        if job_type.is_endless and (runs > 1 or "random" in (job_type.arrivals, job_type.durations)):
+        if job_type.is_endless:
             # In an M/M/c queue, the chance of waiting longer than t is at most exp(-spare slots × t ÷ duration).
-            wait_ms += runs * job_type.duration_ms * math.log(max(1, totals.jobs) / RARE) / spare
+            tail_ms = runs * job_type.duration_ms * math.log(max(1, totals.jobs) / RARE) / spare
+            wait_ms += _variability(job_type) * tail_ms
     return wait_ms
+
+
+def _variability(job_type: JobType) -> float:
+    """Return how a job type's waits compare with an M/M/c queue's, by the Allen-Cunneen approximation.
+
+    That is the mean of the squared coefficients of variation of the gaps between jobs and of the work for each job.
+    """
+    failing = job_type.failure_rate / 100
+    gaps = 1 if job_type.arrivals == "random" else 0
+    work = 1 + 2 * failing if job_type.durations == "random" else failing
+    return (gaps + work) / 2
 
 
 def _longest_hold_ms(result: SystemResult, settings: SystemSettings) -> float:
