@@ -119,13 +119,17 @@ def test_an_export_gets_its_marks_and_follows_the_rounds_that_are_set(open_page,
     wait_until_graded(page)
 
     page.evaluate(DROP, {"roster.csv": "name,email\nAda,ada@example.com\n"})
+    expect(page.get_by_test_id("announcer")).to_contain_text("Reading the export…")
     expect(page.get_by_test_id("gradebook-problem")).to_contain_text("roster.csv can't be filled")
     with page.expect_file_chooser() as chooser:
         page.get_by_role("button", name="Choose the export").click()
     chooser.value.set_files(tmp_path / "marks.csv")
     expect(page.get_by_label("Column to fill")).to_be_focused()
     expect(page.get_by_label("Column to fill")).to_have_value("")
+    expect(page.locator("#gradebook-reading")).to_be_hidden()
+    page.set_viewport_size({"width": 1280, "height": 585})
     fill_column(page, "Build it (71)")
+    expect(page.get_by_role("button", name="Download the filled gradebook")).to_be_in_viewport()
 
     expect(page.get_by_test_id("gradebook-summary")).to_contain_text("1 student gets a mark, and 2 are left for you")
     expect(page.get_by_test_id("gradebook-marks").get_by_role("row").last).to_have_text("obiada (31)Obi, Adá2")

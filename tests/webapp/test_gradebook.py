@@ -54,6 +54,7 @@ def fill_last(text, *files, last_round=3, encoding="utf-8"):
     [
         (CANVAS, "Canvas", ["Midterm (70)", "Build it (71)"]),
         (MOODLE, "Moodle", ["Grade"]),
+        (MOODLE.replace("Submitted", "101"), "Moodle", ["Grade"]),
         (BLACKBOARD, "Blackboard", ["Build it [Total Pts: 3 Score] |7"]),
     ],
 )
@@ -88,8 +89,44 @@ def test_blackboard_is_matched_on_the_username_and_keeps_its_quotes_and_encoding
     ]
 
 
+@pytest.mark.parametrize(
+    ("path", "usernames", "marked"),
+    [
+        ("HW_m_lee_attempt_2026-10-01-09-00-00_a.py", ["m_lee", "lee"], []),
+        ("HW_m_lee_attempt_2026-10-01-09-00-00_a.py", ["M_Lee", "k_lee"], ["M_Lee"]),
+        ("HW_lee_attempt_2026-10-01-09-00-00_a.py", ["m_lee", "lee"], ["lee"]),
+        ("a.py", ["m_lee", "lee"], []),
+    ],
+)
+def test_a_blackboard_id_that_may_be_the_end_of_another_username_marks_nobody(path, usernames, marked):
+    def write(marked):
+        return "Username,Build it |7\n" + "".join(f"{name},{3 if name in marked else ''}\n" for name in usernames)
+
+    filled, [outcome] = fill_last(write([]), graded(3, "lee", "lee", path))
+
+    assert filled == write(marked)
+    assert outcome.reason == ("" if marked else "Several rows fit this ID: lee and m_lee.")
+
+
+@pytest.mark.parametrize("display", ["Percentage", "Letter", "Complete/Incomplete", "Text"])
+def test_a_blackboard_column_must_be_shown_as_a_score(display):
+    with pytest.raises(CannotFill, match="show the column as a score"):
+        fill_last(BLACKBOARD.replace("Pts: 3 Score", f"Pts: 3 {display}"), graded(3, "aobi"))
+
+
+def test_a_grade_that_moodle_has_locked_is_left():
+    text = (
+        "Identifier,Full name,Status,Grade,Maximum grade,Grade can be changed\nParticipant 31,Ada,Submitted,,3.00,No\n"
+    )
+
+    filled, [outcome] = fill_last(text, graded(3))
+
+    assert (filled, outcome.reason) == (text, "Moodle says that this grade can't be changed.")
+
+
 GERMAN = "ID;Vollständiger Name;Status;Bewertung;Bestwertung\nTeilnehmer/in31;Ada Obi;Abgegeben;;3,00\n"
 ANONYMOUS = "Identifier,Status,Grade,Maximum grade\nParticipant 31,Submitted,,3.00\n"
+WITHOUT_STATUS = "Identifier,Full name,Grade,Maximum grade\nParticipant 31,Ada Obi,,3.00\n"
 ANONYMOUS_GROUPS = "Identifier,Status,Group,Grade,Maximum grade\nParticipant 31,Submitted,Team B,,3.00\n"
 
 
@@ -104,7 +141,11 @@ ANONYMOUS_GROUPS = "Identifier,Status,Group,Grade,Maximum grade\nParticipant 31,
         (GERMAN, "Teilnehmerin", True),
         (GERMAN, "Team A", False),
         (ANONYMOUS, "Participant", True),
-        (ANONYMOUS, "Ada Obi", True),
+        (ANONYMOUS, "Team A", False),
+        (WITHOUT_STATUS, "Ada Obi", True),
+        (WITHOUT_STATUS, "Team A", False),
+        (GERMAN.replace("Ada Obi", "राम"), "राम", True),
+        (GERMAN.replace("Ada Obi", "राम"), "रीमा", False),
         (ANONYMOUS_GROUPS, "Team A", False),
     ],
 )
@@ -134,9 +175,11 @@ STARTER = graded(2, published="starter of round 3")
         ([STARTER], 2, "our starter of round 3"),
         ([STARTER, graded(1)], 2, "our starter of round 3"),
         ([STARTER, graded(2)], 2, ""),
+        ([graded(2, published="solution to round 2, starter of round 3")], 2, "round 2 and our starter"),
         ([graded(0, published="starter of round 1")], 0, ""),
         ([graded(3, published="solution to round 3"), UNCHECKED], 3, "our solution to round 3"),
         ([graded(3, path="Ada_31_assignsubmission_file/a.py")], 3, "from Moodle, but the export is from Canvas"),
+        ([graded(3, path="HW_31_attempt_2026-10-01-09-00-00_a.py")], 3, "from Blackboard"),
     ],
 )
 def test_a_mark_is_the_most_rounds_unless_there_is_doubt(files, rounds, reason):
@@ -155,7 +198,7 @@ def test_an_id_with_no_row_or_with_two_is_listed():
 
     assert filled == text
     assert [item.reason for item in outcomes] == [
-        "The export has several rows with this ID.",
+        "Several rows fit this ID: 31 and 31.",
         "The export has no row with this ID.",
     ]
 
@@ -172,7 +215,6 @@ def test_if_nobody_matches_the_message_has_both_kinds_of_id():
         (CANVAS.replace("3.00", "3.50"), "3.50"),
         (GERMAN.replace("3,00", "100,00"), "100,00"),
         (BLACKBOARD.replace("Pts: 3 Score", "Pts: 10"), "10"),
-        (BLACKBOARD.replace("Pts: 3 Score", "Pts: 3 Percentage"), "100%"),
     ],
 )
 def test_another_maximum_fills_nothing(text, maximum):
@@ -193,7 +235,8 @@ def test_another_maximum_fills_nothing(text, maximum):
         (CANVAS.replace('"Obi, Ada"', "Obi, Ada").encode(), "line 4 has more cells"),
         (CANVAS.replace('Bola"', "Bola").encode(), "quotation mark is missing or out of place in the row on line 5"),
         (CANVAS.partition('"')[0].encode(), "no students"),
-        (MOODLE.replace("3.00", '"Poor\nGood"').encode(), "may use a scale"),
+        (MOODLE.replace("3.00", '"Poor\nGood"').encode(), "not a scale"),
+        (b"username,name\ns1234,Ada\n", "first row isn't the header"),
     ],
 )
 def test_a_file_that_is_not_a_whole_export_is_refused_with_the_cause(data, cause):

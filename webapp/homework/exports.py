@@ -24,6 +24,8 @@ class Column(NamedTuple):
     title: str
     maximum: str
     """As the export writes it, such as "3,00". It's empty if the export gives none."""
+    display: str = "score"
+    """How Blackboard shows the column, such as "letter". Its import may read a mark in that way."""
 
 
 class Enrolled(NamedTuple):
@@ -34,6 +36,7 @@ class Enrolled(NamedTuple):
     row: Row
     folder_names: tuple[str, ...] = ()
     """If there are any, a student's files must have one of these names as well as the ID."""
+    is_locked: bool = False
 
 
 @dataclass(frozen=True)
@@ -52,7 +55,8 @@ def read_export(data: bytes) -> Export:
     if not export:
         raise UnreadableSheet(
             "its first row isn't the header of Canvas's gradebook (with Student and ID), Blackboard's (with Username) "
-            "or a Moodle assignment's grading worksheet (with Identifier first, and students below it)"
+            "or a Moodle assignment's grading worksheet (with Identifier first, students below it, and the same "
+            "Maximum grade in every row, so not a scale)"
         )
     for row in sheet.rows:
         if any(map(str.strip, row.cells[len(sheet.header) :])):
@@ -103,7 +107,7 @@ def _read_blackboard(sheet: Sheet) -> Export | None:
     for position, text in points.items():
         number, _, display = text.partition(" ")
         if not text.startswith("up to"):
-            columns.append(Column(position, sheet.header[position], "100%" if display == "percentage" else number))
+            columns.append(Column(position, sheet.header[position], number, display or "score"))
     students = _list_students(sheet, ids[0], _find_columns(sheet, "Last Name", "First Name"))
     return Export("Blackboard", sheet, columns, students)
 
@@ -124,13 +128,14 @@ def _read_moodle(sheet: Sheet) -> Export | None:
         if not others and NUMBER.fullmatch(maximum):
             columns.append(Column(position, title, maximum))
     if not columns:
-        raise UnreadableSheet("it lacks a Maximum grade with the same number in every row, so it may use a scale")
-    has_only_status = [column.position for column in columns] == [2]
-    has_names = not has_only_status and sheet.header[1] != "Status"
+        return None
+    grade = columns[-1]  # A department, or the grade itself, can be the same number in every row too.
+    has_names = grade.position > 2 and sheet.header[1] != "Status"
+    can_change = _find_columns(sheet, "Grade can be changed")
     students = []
     for row, identifier in identified:
-        name = row.read(1) if has_names else row.read(0)
         # A group's folder has the group's ID, which can be a student's too. An anonymous folder is "Participant_31".
-        folder_names = () if has_only_status else (name, identifier["word"])
-        students.append(Enrolled(identifier["id"], name, row, folder_names))
-    return Export("Moodle", sheet, columns, students)
+        folder_names = (row.read(1), identifier["word"])
+        is_locked = any(row.read(position) == "No" for position in can_change)
+        students.append(Enrolled(identifier["id"], row.read(1 if has_names else 0), row, folder_names, is_locked))
+    return Export("Moodle", sheet, [grade], students)

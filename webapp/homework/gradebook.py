@@ -10,7 +10,7 @@ from typing import NamedTuple
 from lessons.simulation.narration import join_names
 from webapp.homework import lms_names
 from webapp.homework.exports import Column, Enrolled, Export
-from webapp.homework.grades import UNREADABLE, Grade
+from webapp.homework.grades import Grade
 
 OPEN_CELLS = ("", "needs grading")
 NUMBERED_NAMES = {"Moodle": lms_names.MOODLE, "Brightspace": lms_names.BRIGHTSPACE, "Canvas": lms_names.CANVAS}
@@ -48,7 +48,7 @@ class Filled(NamedTuple):
 
 
 class _Match(NamedTuple):
-    """The row that has a file's ID, if any, and the reason if that row can't be trusted to be its student's."""
+    """The row that has a file's ID, if any, and the reason if that row can't take its student's mark."""
 
     enrolled: Enrolled | None
     problem: str = ""
@@ -56,16 +56,17 @@ class _Match(NamedTuple):
 
 def fill(export: Export, column: Column, files: Sequence[GradedFile], last_round: int) -> Filled:
     """Return the export with marks in the column's open cells. Rounds 1 to `last_round` were set. Raises CannotFill."""
-    _check_maximum(column, last_round)
-    by_id = defaultdict(list)
+    _check_column(column, last_round)
+    by_ending = defaultdict(list)
     for student in export.students:
-        by_id[student.id.casefold()].append(student)
-    if not any(file.grade.id.casefold() in by_id for file in files):
+        by_ending[_last_word(student.id)].append(student)
+    found = [_find_rows(file.grade, by_ending[_last_word(file.grade.id)], export.system) for file in files]
+    if not any(found):
         raise CannotFill(_describe_ids(export, files))
 
     students: dict[int | tuple[str, str], tuple[_Match, list[GradedFile]]] = {}
-    for file in files:
-        match = _match(file.grade, by_id.get(file.grade.id.casefold(), []), export.system)
+    for file, rows in zip(files, found, strict=True):
+        match = _match(file.grade, rows, export.system)
         # A student's name can change between two attempts, so their row is what joins their files.
         key = match.enrolled.row.start if match.enrolled and not match.problem else (file.grade.student, file.grade.id)
         students.setdefault(key, (match, []))[1].append(file)
@@ -83,7 +84,12 @@ def fill(export: Export, column: Column, files: Sequence[GradedFile], last_round
     return Filled(export.sheet.write(column.position, marks), outcomes)
 
 
-def _check_maximum(column: Column, last_round: int) -> None:
+def _check_column(column: Column, last_round: int) -> None:
+    if column.display != "score":
+        raise CannotFill(
+            f'Nothing was filled, because "{column.title}" isn\'t shown as a score. '
+            "In Blackboard, show the column as a score, and export again."
+        )
     if column.maximum and not re.fullmatch(rf"{last_round}([.,]0*)?", column.maximum):
         raise CannotFill(
             f'Nothing was filled, because "{column.title}" has a maximum of {column.maximum}, but Rounds set gives at '
@@ -101,32 +107,59 @@ def _describe_ids(export: Export, files: Sequence[GradedFile]) -> str:
     )
 
 
+def _last_word(id: str) -> str:
+    return id.casefold().rpartition("_")[2]
+
+
+def _find_rows(grade: Grade, students: Sequence[Enrolled], system: str) -> list[Enrolled]:
+    """Return the rows that may be those of a file's student.
+
+    Blackboard joins a title and a username with "_", and both can contain one. So a file's ID may be only the end of a
+    username: "HW_m_lee_attempt_" can be m_lee's or lee's.
+    """
+    id = grade.id.casefold()
+    exact = [student for student in students if student.id.casefold() == id]
+    if system != "Blackboard":
+        return exact
+    longer = [student for student in students if student.id.casefold().endswith(f"_{id}")]
+    if _find_system(grade) == "Blackboard":
+        return exact + [student for student in longer if f"_{student.id}_attempt_".casefold() in grade.path.casefold()]
+    return exact + longer if exact else []  # The path has no name to go by if one student's zip was the whole download.
+
+
 def _match(grade: Grade, with_id: Sequence[Enrolled], system: str) -> _Match:
     if not with_id:
         return _Match(None, "The export has no row with this ID.")
     if (source := _find_system(grade)) and source != system:
         return _Match(None, f"This ID is from {source}, but the export is from {system}.")
     if len(with_id) > 1:
-        return _Match(None, "The export has several rows with this ID.")
+        return _Match(None, f"Several rows fit this ID: {join_names([student.id for student in with_id])}.")
     [enrolled] = with_id
     if enrolled.folder_names and _list_words(grade.student) not in map(_list_words, enrolled.folder_names):
         return _Match(enrolled, "The names differ, so this may be a group's ID.")
-    return _Match(enrolled)
+    return _Match(enrolled, "Moodle says that this grade can't be changed." if enrolled.is_locked else "")
 
 
 def _find_system(grade: Grade) -> str:
-    """Return the system that numbered a file's student, or "" if none did."""
+    """Return the system that gave a file's student their ID, or "" if none did."""
     for name in grade.path.split("/"):
         for system, pattern in NUMBERED_NAMES.items():
             if (match := pattern.match(name)) and match["id"] == grade.id:
                 return system
+        if (match := lms_names.BLACKBOARD.match(name)) and match["name"].endswith(grade.id):
+            return "Blackboard"
     return ""
 
 
 def _list_words(name: str) -> list[str]:
     """In a folder's name, Moodle leaves out some punctuation, and puts a space for an underscore."""
     words = unicodedata.normalize("NFKC", name).casefold().replace("_", " ").split()
-    return sorted(filter(None, (re.sub(r"\W", "", word) for word in words)))
+    return sorted(filter(None, ("".join(filter(_is_part_of_word, word)) for word in words)))
+
+
+def _is_part_of_word(character: str) -> bool:
+    """In many scripts, a vowel is a mark rather than a letter."""
+    return character.isalnum() or unicodedata.category(character).startswith("M")
 
 
 def _describe_kept(cell: str) -> str:
@@ -141,13 +174,13 @@ def _find_doubt(work: Sequence[GradedFile]) -> str:
     if not any(grade.status == "passed" for grade in grades):
         if any(grade.status == "unchecked" for grade in grades):
             return "A file hasn't been checked."
-        if any(file.has_unreadable_zip or file.grade.headline.startswith(UNREADABLE) for file in work):
+        if any(file.has_unreadable_zip or file.grade.is_unreadable for file in work):
             return "A file can't be read."
         if any(file.was_stopped for file in work):
             return "A file's check was stopped before it finished."
     best = max(grades, key=lambda grade: grade.rounds_passed)
     if best.rounds_passed > _count_own_rounds(grades):
-        return f"Their best file is the same as our {best.published}."
+        return f"Their best file is the same as our {best.published.replace(', ', ' and our ')}."
     return ""
 
 
@@ -156,4 +189,4 @@ def _count_own_rounds(grades: Iterable[Grade]) -> int:
 
 
 def _was_checked(grade: Grade) -> bool:
-    return grade.status not in ("unchecked", "skipped") and not grade.headline.startswith(UNREADABLE)
+    return grade.status not in ("unchecked", "skipped") and not grade.is_unreadable

@@ -32,6 +32,10 @@ class Grade:
     student: str = ""
     id: str = ""
 
+    @property
+    def is_unreadable(self) -> bool:
+        return self.headline.startswith(UNREADABLE)
+
 
 def start_grade(submission: Submission) -> Grade:
     """Return what is known without parsing the file. That is the whole grade if there is no source to check."""

@@ -44,6 +44,7 @@ export function forgetColumn() {
 
 export function forgetExport() {
   readings += 1;
+  byId("gradebook-reading").hidden = true;
   showExport(null);
 }
 
@@ -51,6 +52,8 @@ export function forgetExport() {
 export async function chooseExport(file) {
   forgetExport();
   const reading = readings;
+  byId("gradebook-reading").hidden = false; // Python may have to start first.
+  announce(byId("gradebook-reading").textContent);
   try {
     const next = await readExport(file);
     if (reading !== readings) return;
@@ -58,6 +61,8 @@ export async function chooseExport(file) {
     columnField.focus();
   } catch (error) {
     if (reading === readings) showProblem(/** @type {Error} */ (error));
+  } finally {
+    if (reading === readings) byId("gradebook-reading").hidden = true;
   }
 }
 
@@ -83,6 +88,7 @@ async function fill() {
     if (filling !== fillings) return;
     filled = file;
     showOutcomes(outcomes);
+    byId("gradebook").scrollIntoView({ block: "nearest" });
     announce(byId("gradebook-summary").textContent);
   } catch (error) {
     if (filling === fillings) showProblem(/** @type {Error} */ (error));
