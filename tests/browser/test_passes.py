@@ -1,5 +1,6 @@
 """The code that passed can always be restored and handed in."""
 
+import itertools
 import json
 
 import pytest
@@ -54,15 +55,15 @@ def import_pass(page, text):
 
 def test_a_pass_is_handed_in_after_the_next_round_breaks_it_and_the_storage_is_cleared(visit, violations):
     page, _ = visit()
-    mine = f"{SOLUTIONS[3]}# ₦ mine\n"
+    mine = f"{SOLUTIONS[3]}MINE = '₦'\n"
     page.goto("/build?round=3")
     pass_with(page, mine)
     expect(page.get_by_test_id("pass-notice")).to_be_hidden()
     page.locator("#result").get_by_role("link", name="Round 4").click()
     expect(page.locator("#build-it")).to_have_attribute("data-round", "4")
     write_code(page, "broken(")
-    assert download(page) == "broken("
-    expect(page.locator("p[data-status]")).to_contain_text("For the code that passed round 3, go to round 3.")
+    button(page, "Download").click()
+    assert download(page, "Download the code that passed round 3") == mine
     page.goto("/glossary")
     saved(page)
     page.evaluate("localStorage.clear()")
@@ -73,7 +74,7 @@ def test_a_pass_is_handed_in_after_the_next_round_breaks_it_and_the_storage_is_c
     button(page, "Download").click()
     assert preview_all(page) == [mine]
     assert violations(page) == []
-    assert download(page, "Download the code that passed") == mine
+    assert download(page, "Download the code that passed round 3") == mine
     button(page, "Download").click()
     assert download(page, "Download the editor's code") == "broken("
 
@@ -89,13 +90,34 @@ def test_a_pass_is_handed_in_after_the_next_round_breaks_it_and_the_storage_is_c
 
     use_working_start(page, 4)
     page.goto("/build?round=3")
+    pass_with(page, f"# Ada Obi\n{SOLUTIONS[3]}")  # The grader would call this a copy of our code.
     button(page, "Download").click()
-    assert download(page, "Download the code that passed") == mine
+    expect(button(page, "Download the editor's code (passed round 3)")).to_be_visible()
+    assert download(page, "Download the code that passed round 3") == mine
+    assert passes_on_server(page) == [mine]
+
+
+def test_with_one_cookie_a_replaced_pass_is_labeled_and_partial_credit_is_handed_in(visit):
+    page, _ = visit()
+    first, second = (f"{SOLUTIONS[1]}NAME = {name!r}\n" for name in ("first", "second"))
+    page.goto(ROUND_1)
+    for code in (SOLUTIONS[1], first, second):
+        pass_with(page, code)
+    page.goto("/build?round=3")
+    write_code(page, "broken(")
+    button(page, "Download").click()
+    assert download(page, "Download the code that passed round 1") == second
+
+    button(page, "Restore draft").click()
+    expect(page.get_by_role("combobox", name="Earlier drafts").locator("option").first).to_contain_text(
+        "Passed round 1"
+    )
+    assert preview_all(page, "Earlier drafts", "Preview of the draft")[0] == first
 
 
 def test_two_learners_on_one_browser_each_keep_their_pass(visit):
     page, _ = visit()
-    first, second = (f"{SOLUTIONS[1]}# {name}\n" for name in ("first", "second"))
+    first, second = (f"{SOLUTIONS[1]}NAME = {name!r}\n" for name in ("first", "second"))
     page.goto(ROUND_1)
     pass_with(page, first)
     saved(page)
@@ -104,11 +126,17 @@ def test_two_learners_on_one_browser_each_keep_their_pass(visit):
 
     page.goto(ROUND_1)
     assert passes_on_server(page) == []
-    run_code(page)  # The first learner's code is still in the editor.
+    write_code(page, "broken(")
+    expect(page.get_by_test_id("pass-notice")).to_contain_text("Code that may be someone else's has passed round 1.")
+    button(page, "Download").click()
+    expect(page.get_by_test_id("pass-question")).to_contain_text("The code below may be someone else's")
+    write_code(page, first)
+    run_code(page)  # The first learner's code is in the editor.
     pass_with(page, second)
     assert passes_on_server(page) == [second]
-    button(page, "Download").click()
-    assert preview_all(page) == [second, first]
+    assert download(page) == second
+    button(page, "Restore the code that passed").click()
+    assert preview_all(page) == [first]
 
     page.goto("/glossary")
     saved(page)
@@ -118,10 +146,10 @@ def test_two_learners_on_one_browser_each_keep_their_pass(visit):
     assert passes_on_server(page) == [first]
     expect(page.get_by_test_id("pass-notice")).to_contain_text("Other code has also passed round 1.")
     button(page, "Download").click()
-    assert download(page, "Download the code that passed") == first
+    assert download(page, "Download the code that passed round 1") == first
     button(page, "Download").click()
     assert preview_all(page) == [first, second]
-    assert download(page, "Download the code that passed") == second
+    assert download(page, "Download the code that passed round 1") == second
 
 
 def test_an_exercise_keeps_the_text_that_was_checked_and_our_solution_does_not_replace_it(visit):
@@ -146,10 +174,11 @@ def test_an_exercise_keeps_the_text_that_was_checked_and_our_solution_does_not_r
     assert older in preview_all(page, "Earlier drafts", "Preview of the draft")
 
 
-def test_download_says_first_that_a_tick_has_no_code(visit):
+@pytest.mark.parametrize("url", [ROUND_1, "/build?round=2"])
+def test_download_says_first_that_a_tick_has_no_code(visit, url):
     page, _ = visit()
     page.request.post("/progress/solved/build-1")
-    page.goto(ROUND_1)
+    page.goto(url)
     write_code(page, "mine = 1")
 
     button(page, "Download").click()
@@ -158,6 +187,9 @@ def test_download_says_first_that_a_tick_has_no_code(visit):
     page.keyboard.press("Enter")
     expect(button(page, "Download")).to_be_focused()
     expect(page.get_by_test_id("pass-question")).to_be_hidden()
+    page.keyboard.press("Enter")
+    page.keyboard.press("Escape")
+    expect(button(page, "Download")).to_be_focused()
     page.keyboard.press("Enter")
     assert download(page, "Download the editor's code") == "mine = 1"
 
@@ -186,7 +218,7 @@ def test_imported_passes_are_all_kept_and_exported_but_not_sent_and_go_with_the_
 def test_a_pass_lasts_without_storage(visit):
     page, _ = visit()
     page.context.add_init_script("Storage.prototype.setItem = () => { throw new Error('full'); }")
-    mine = f"{SOLUTIONS[1]}# mine\n"
+    mine = f"{SOLUTIONS[1]}MINE = 1\n"
     page.goto(ROUND_1)
     with page.expect_response("**/progress/solved/build-1", timeout=PYTHON_TIMEOUT_MS):
         pass_with(page, mine)
@@ -195,22 +227,42 @@ def test_a_pass_lasts_without_storage(visit):
     write_code(page, "broken(")
 
     button(page, "Download").click()
-    assert download(page, "Download the code that passed") == mine
+    assert download(page, "Download the code that passed round 1") == mine
 
 
-@pytest.mark.parametrize(
-    ("before", "unit"),
-    [("", "\t"), ("", "  "), ("", "    "), ("def first():\n    pass\n\n", "\t"), ('"""Notes:\n  one\n"""\n', "\t")],
-    ids=["tabs", "two spaces", "four spaces", "one pasted function", "docstring"],
-)
-def test_enter_and_tab_indent_as_the_code_does(visit, before, unit):
+def test_enter_and_tab_indent_as_the_code_does(visit):
     page, _ = visit()
     page.goto(ROUND_1)
-    pasted = f"{before}def worker(db):  # Mine\n\n{unit}job = 1"
-    write_code(page, pasted)
+    starts = [
+        "def worker(db):  # Mine\n\n",
+        "def first():\n    pass\n\ndef worker(\n    db,\n):\n",
+        'def first():\n\tpass\n\n"""Notes:\n  one\n"""\nif True:\n',
+        "try:\n",
+    ]
+    for start, unit in itertools.product(starts, ["\t", "  ", "    "]):
+        pasted = f"{start}{unit}job = 1"
+        write_code(page, pasted)
 
-    page.keyboard.type("\nif job:\nx = 1\n")
-    page.keyboard.press("Shift+Tab")
-    page.keyboard.type("y = 1")
+        page.keyboard.type("\nif job:\nx\n")
+        page.keyboard.press("Shift+Tab")
+        page.keyboard.type("y")
 
-    expect(page.locator("textarea")).to_have_value(f"{pasted}\n{unit}if job:\n{unit * 2}x = 1\n{unit}y = 1")
+        expect(page.locator("textarea")).to_have_value(f"{pasted}\n{unit}if job:\n{unit * 2}x\n{unit}y")
+
+
+@pytest.mark.parametrize("unit", ["\t", "  ", "    "], ids=["tabs", "two spaces", "four spaces"])
+def test_indenting_a_whole_body_does_not_change_the_unit(visit, unit):
+    page, _ = visit()
+    page.goto(ROUND_1)
+    write_code(page, f"def worker(db):\n{unit}if db:\n{unit * 2}a")
+    page.keyboard.press("Shift+ArrowUp")
+
+    for key, depth in [("Tab", 2), ("Tab", 3), ("Shift+Tab", 2)]:
+        page.keyboard.press(key)
+        body = f"{unit * depth}if db:\n{unit * (depth + 1)}a"
+        expect(page.locator("textarea")).to_have_value(f"def worker(db):\n{body}")
+    page.keyboard.press("ControlOrMeta+Home")
+    page.keyboard.press("End")
+    page.keyboard.type("\nwith db:")
+
+    expect(page.locator("textarea")).to_have_value(f"def worker(db):\n{unit}with db:\n{body}")

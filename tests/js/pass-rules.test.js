@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
+  chooseDownloads,
   choosePasses,
   combinePasses,
-  findBetterPass,
   findReplaced,
+  makePassId,
   namePass,
-  planDownload,
 } from "../../static/js/python/pass-rules.js";
 import { parseCode } from "../../static/js/python/versions.js";
 
@@ -14,15 +14,18 @@ const OURS = "def worker():\n    pass\n";
 const round = (number) => ({
   slug: `r${number}`,
   labels: [1, 2, 3, 4].map((each) => [`r${each}`, `round ${each}`]),
-  ourTexts: [OURS],
 });
-const file = (number, learner, atMs, text) => ({ name: namePass(`r${number}`, learner, atMs), text, earlier: [] });
+const file = (number, learner, atMs, text) => ({
+  name: namePass(`r${number}`, learner, makePassId(atMs, text === OURS)),
+  text,
+  earlier: [],
+});
 const asAda = (stored, saved = [], drafts = []) => combinePasses(stored, saved, "ada", (text) => drafts.includes(text));
 const texts = (passes) => passes.map(({ text }) => text);
 const offered = (passes, number) => texts(choosePasses(passes, round(number)));
 
 test("a pass is a valid entry of a progress file, with or without a learner", () => {
-  const files = [file(1, "9b2e0c11d4a7f350", Date.now(), "a"), file(1, null, 1, "b")];
+  const files = [file(1, "9b2e0c11d4a7f350", Date.now(), "a"), file(1, null, 1, OURS)];
   assert.deepEqual(parseCode(files), files);
 });
 
@@ -60,41 +63,54 @@ test("the server's pass is left out only if this browser has replaced it", () =>
 
 test("a new pass replaces only its learner's passes of that round", () => {
   const passes = asAda([file(1, "ada", 1, "mine"), file(2, "ada", 2, "later"), file(1, "bola", 3, "theirs")]);
-  assert.deepEqual(texts(findReplaced("new", passes, round(1))), ["mine"]);
+  assert.deepEqual(texts(findReplaced(false, passes, round(1))), ["mine"]);
 });
 
 test("a pass from before its learner existed is theirs only if the server has it", () => {
   const stored = [file(1, null, 1, "mine"), file(1, null, 2, "theirs")];
-  assert.deepEqual(texts(findReplaced("new", asAda(stored, [file(1, "ada", 1, "mine")]), round(1))), ["mine", "mine"]);
-  assert.deepEqual(findReplaced("new", combinePasses(stored, [], null, Boolean), round(1)), []);
+  assert.deepEqual(texts(findReplaced(false, asAda(stored, [file(1, "ada", 1, "mine")]), round(1))), ["mine", "mine"]);
+  assert.deepEqual(findReplaced(false, combinePasses(stored, [], null, Boolean), round(1)), []);
 });
 
-test("our code never replaces the learner's, even as a copy with other white space", () => {
+test("our code never replaces the learner's", () => {
   const passes = asAda([file(3, "ada", 1, "mine")]);
-  assert.equal(findReplaced(OURS, passes, round(3)), null);
-  assert.equal(findReplaced("\ndef worker():\r\n\tpass", passes, round(2)), null);
-  assert.deepEqual(findReplaced(OURS, passes, round(4)), []);
+  assert.equal(findReplaced(true, passes, round(3)), null);
+  assert.equal(findReplaced(true, passes, round(2)), null);
+  assert.deepEqual(findReplaced(true, passes, round(4)), []);
 });
 
-test("our code is a pass until the learner has their own, and is offered last", () => {
-  const passes = asAda([file(1, "ada", 2, OURS), file(1, "home", 1, "imported")]);
-  assert.deepEqual(offered(passes, 1), ["imported", OURS]);
-  assert.deepEqual(texts(findReplaced("mine", passes, round(1))), [OURS]);
+test("our code is a pass until the learner has their own, and comes after theirs but before anyone else's", () => {
+  const passes = asAda([file(1, "ada", 2, OURS), file(1, "bola", 3, "theirs")]);
+  assert.deepEqual(offered(passes, 1), [OURS, "theirs"]);
+  assert.deepEqual(texts(findReplaced(false, passes, round(1))), [OURS]);
+  assert.deepEqual(offered(asAda([file(3, "ada", 2, OURS), file(4, "ada", 1, "mine")]), 3), ["mine", OURS]);
 });
 
-test("Download asks if other code has passed, and warns about a tick without code", () => {
-  const [a, b] = asAda([file(1, "ada", 2, "a"), file(1, "bola", 1, "b")]);
-  assert.equal(planDownload("a", [a], true), "nothing");
-  assert.equal(planDownload("broken", [a], true), "ask");
-  assert.equal(planDownload("a", [a, b], false), "ask");
-  assert.equal(planDownload("a", [], true), "warn");
-  assert.equal(planDownload("a", [], false), "nothing");
+const downloads = (text, textWorth, files, number) =>
+  texts(chooseDownloads(text, textWorth, asAda(files), round(number)));
+
+test("in every round, Download offers the furthest pass first, unless the editor has it", () => {
+  const files = [file(1, "ada", 3, "one"), file(2, "ada", 1, "two")];
+  for (const number of [1, 2, 3, 4]) {
+    assert.deepEqual(downloads("broken", 0, files, number), ["two", "one"]);
+    assert.deepEqual(downloads("one", 1, files, number), ["two", "one"]);
+    assert.deepEqual(downloads("two", 2, files, number), []);
+    assert.deepEqual(downloads("broken", 0, [], number), []);
+  }
 });
 
-test("a round that isn't passed points to the learner's furthest pass", () => {
-  const passes = asAda([file(1, "ada", 3, "one"), file(2, "ada", 1, "two"), file(3, "bola", 2, "theirs")]);
-  assert.equal(findBetterPass("broken", passes, round(4)).text, "two");
-  assert.equal(findBetterPass("two", passes, round(4)), undefined);
+test("Download asks about a pass that may be someone else's, but never puts it before the learner's", () => {
+  const [mine, theirs] = [file(2, "ada", 1, "mine"), file(3, "bola", 2, "theirs")];
+  assert.deepEqual(downloads("broken", 0, [theirs], 4), ["theirs"]);
+  assert.deepEqual(downloads("mine", 2, [mine, theirs], 3), ["mine", "theirs"]);
+  assert.deepEqual(downloads("theirs", 3, [mine, theirs], 3), ["mine", "theirs"]);
+  assert.deepEqual(downloads("mine", 2, [mine, file(2, "bola", 2, "theirs")], 3), []);
+});
+
+test("Download puts our code first only if the learner's doesn't reach the open round", () => {
+  const files = [file(3, "ada", 1, "mine"), file(4, "ada", 2, OURS)];
+  assert.deepEqual(downloads(OURS, 4, files, 3), ["mine", OURS]);
+  assert.deepEqual(downloads("broken", 0, files, 4), [OURS, "mine"]);
 });
 
 test("a name without a usable time is still a pass", () => {

@@ -43,7 +43,6 @@ def describe_task(slug: str, editor: str) -> dict[str, Any]:
     return {
         "slug": slug,
         "labels": [(task.slug, task.label) for task in tasks],
-        "ourTexts": sorted({text for task in tasks for text in task.our_texts}),
         "url": next(url_for("progress.save_code", editor=task.name) for task in tasks if task.slug == slug),
     }
 

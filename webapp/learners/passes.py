@@ -1,15 +1,15 @@
 """The code that passed a round of Build it or an exercise. Either is a *task*, which its slug names.
 
 A task's passes are stored like an editor's copies, under a name of their own, so that no draft can push them out. The
-newest copy is the learner's pass, and its ID is when it passed, in milliseconds. The others are the passes that it
-replaced, which count as earlier drafts. static/js/python/pass-rules.js has the browser's rules.
+newest copy is the learner's pass, and its ID starts with when it passed, in milliseconds. The others are the passes
+that it replaced, which count as earlier drafts. static/js/python/pass-rules.js has the browser's rules.
 """
 
 from dataclasses import dataclass
 from functools import cache
 
 from lessons.build_it.rounds import ROUNDS
-from lessons.catalog import excerpts, exercises
+from lessons.catalog import exercises
 
 ROUNDS_EDITOR = "build-it/checkout.py"
 
@@ -21,8 +21,6 @@ class Task:
     slug: str
     label: str
     editor: str
-    our_texts: tuple[str, ...]
-    """The starting code and the solution."""
 
     @property
     def name(self) -> str:
@@ -37,14 +35,10 @@ class Task:
 @cache
 def list_tasks() -> tuple[Task, ...]:
     """Return every task. Code that passes one also passes the earlier tasks of its editor."""
-    tasks = []
-    for round in ROUNDS:
-        texts = tuple(excerpts.read_source(f"build_it/versions/{name}.py") for name in (round.start, round.solution))
-        tasks.append(Task(round.slug, f"round {round.number}", ROUNDS_EDITOR, texts))
+    tasks = [Task(round.slug, f"round {round.number}", ROUNDS_EDITOR) for round in ROUNDS]
     for exercise in exercises.exercises():
-        if code := exercise.code:
-            editor = f"exercise/{exercise.slug}/exercise.py"
-            tasks.append(Task(exercise.slug, "this exercise", editor, (code.starter, code.solution)))
+        if exercise.code:
+            tasks.append(Task(exercise.slug, "this exercise", f"exercise/{exercise.slug}/exercise.py"))
     return tuple(tasks)
 
 

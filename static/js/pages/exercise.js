@@ -9,6 +9,12 @@ const MAX_OUTPUT_LINES = 500;
 const root = document.querySelector("[data-exercise]");
 const byId = (id) => document.getElementById(id);
 
+/** Copying the solution from the page can change its white space. */
+function isSampleSolution(source) {
+  const squeeze = (code) => code?.replace(/\s/g, "");
+  return squeeze(source) === squeeze(root.querySelector("[data-solution]")?.textContent);
+}
+
 async function downloadTests() {
   try {
     const response = await fetchOk(root.dataset.filesUrl);
@@ -80,7 +86,7 @@ if (root.dataset.checker) {
       files: await downloadTests(),
     }),
     showResult(result, { source }) {
-      if (result.verdict?.solved) workbench.keepPass(source);
+      if (result.verdict?.solved) workbench.keepPass(source, isSampleSolution(source));
       return showResult(result);
     },
   });

@@ -223,9 +223,10 @@ export class Draft {
     this.detach();
   }
 
-  /** Add a text to the earlier versions. Returns whether it could be stored. */
-  addEarlier(text) {
-    return writeEarlier(this.#key, addVersion(readEarlier(this.#key), { text, at: new Date().toISOString() }));
+  /** Add a text to the earlier versions, with what it `passed` if it was a pass. Returns whether it could be stored. */
+  addEarlier(text, passed) {
+    const version = { text, at: new Date().toISOString(), ...(passed && { passed }) };
+    return writeEarlier(this.#key, addVersion(readEarlier(this.#key), version));
   }
 
   /** Return whether a text is among the earlier versions, even if it's also the current one. */

@@ -3,17 +3,18 @@
 // The markup is in templates/exercises/_passes.html.
 
 import { saveFile } from "../lib/save-file.js";
-import { planDownload } from "./pass-rules.js";
 import { listVersions } from "./version-picker.js";
 
 /**
  * @typedef {object} Host What the workbench provides.
  * @property {() => string} getText
- * @property {() => boolean} isTicked
+ * @property {() => number} findLastTicked
  * @property {() => void} onAsk Closes its own question.
  * @property {(text: string) => void} restore
  * @property {(message: string) => void} announce Shows a message and moves the focus there.
  */
+
+const NOT_OWN = "The code below may be someone else's, because it was imported or passed under another cookie.";
 
 export class PassControls {
   #root;
@@ -46,6 +47,9 @@ export class PassControls {
         answer();
       });
     }
+    this.#part("pass-question").addEventListener("keydown", ({ key }) => {
+      if (key === "Escape") this.#part(this.#part("answer=cancel").hidden ? "answer=keep" : "answer=cancel").click();
+    });
   }
 
   /** Say whether code other than the editor's has passed. An open question needs the notice's room. */
@@ -53,12 +57,13 @@ export class PassControls {
     const text = this.#host.getText();
     const isAsking = hasOtherQuestion || !this.#part("pass-question").hidden;
     const notice = this.#part("pass-notice");
-    notice.hidden = isAsking || this.#listOtherPasses().length === 0;
+    const others = this.#listOtherPasses();
+    notice.hidden = isAsking || others.length === 0;
     if (notice.hidden) return;
     const label = this.#passes.label();
-    const message = this.#passes.hasPassed(text)
-      ? `Other code has also passed ${label}.`
-      : `This isn't the code that passed ${label}.`;
+    let message = `This isn't the code that passed ${label}.`;
+    if (this.#passes.hasPassed(text)) message = `Other code has also passed ${label}.`;
+    else if (!others.some(({ isOwn }) => isOwn)) message = `Code that may be someone else's has passed ${label}.`;
     // A screen reader would repeat it for every key.
     if (notice.firstElementChild.textContent !== message) notice.firstElementChild.textContent = message;
   }
@@ -91,26 +96,17 @@ export class PassControls {
 
   #offerDownload() {
     const text = this.#host.getText();
-    const { offered } = this.#passes;
-    const label = this.#passes.label();
-    const plan = planDownload(text, offered, this.#host.isTicked());
-    if (plan === "ask") {
-      const state = this.#passes.hasPassed(text)
-        ? `The editor's code has passed ${label}, and so has other code.`
-        : `The editor's code isn't the code that passed ${label}.`;
-      this.#ask(`${state} Which do you want?`, ["pass", "editor", "cancel"], offered);
-    } else if (plan === "warn") {
-      const warning = `You passed ${label}, but that code isn't stored, and the editor's code may not pass.`;
-      this.#ask(`${warning} Check it before you hand it in.`, ["editor", "cancel"], []);
-    } else {
-      // A learner who has moved on to the next round may think that this file is what earned their ticks.
-      const better = offered.length ? undefined : this.#passes.findBetter(text);
-      const passed = better && this.#passes.label(better.task);
-      this.#download(
-        text,
-        passed && `Downloaded the editor's code. For the code that passed ${passed}, go to ${passed}.`,
-      );
-    }
+    const { choices, passed, lost, hasFurther } = this.#passes.planDownload(text, this.#host.findLastTicked());
+    if (!choices.length && !lost) return this.#download(text);
+    const sentences = [
+      lost && `You passed ${lost}, but that code isn't stored. Check your code there before you hand it in.`,
+      passed ? `The editor's code has passed ${passed}.` : "The editor's code isn't known to pass any round.",
+      hasFurther && "The list has a pass of a later round, which may be someone else's. Take it if it's yours.",
+      choices.length > 0 && "Choose what to download.",
+    ];
+    this.#part("answer=editor").textContent = `Download the editor's code${passed ? ` (passed ${passed})` : ""}`;
+    const answers = choices.length ? ["pass", "editor", "cancel"] : ["editor", "cancel"];
+    this.#ask(sentences.filter(Boolean).join(" "), answers, choices);
   }
 
   /**
@@ -119,8 +115,9 @@ export class PassControls {
    * @param {import("./pass-rules.js").Pass[]} passes The code to choose from.
    */
   #ask(question, answers, passes) {
-    this.#part("pass-text").textContent =
-      passes.length > 1 ? `${question} The list has ${passes.length} different passes.` : question;
+    const isForeign = passes.length > 0 && !passes.some(({ isOwn }) => isOwn);
+    const count = passes.length > 1 && `The list has ${passes.length} different passes.`;
+    this.#part("pass-text").textContent = [question, count, isForeign && NOT_OWN].filter(Boolean).join(" ");
     for (const button of this.#part("pass-question").querySelectorAll("button")) {
       button.hidden = !answers.includes(button.dataset.answer);
     }
@@ -128,13 +125,15 @@ export class PassControls {
     this.#part("pass-question").hidden = false;
     this.#host.onAsk();
     if (!passes.length) return this.#part("answer=cancel").focus();
-    const versions = passes.map(({ task, text, atMs, isOwn }) => ({
+    const versions = passes.map(({ task, text, atMs, isOwn, isPublished }) => ({
       text,
       at: atMs ? new Date(atMs).toISOString() : null,
-      label: `${isOwn ? "Your pass" : "A pass"} of ${this.#passes.label(task)}`,
+      passed: this.#passes.label(task),
+      label: `${isOwn ? "Your pass" : "Someone's pass"} of ${this.#passes.label(task)}${isPublished ? " (same as our code)" : ""}`,
     }));
-    listVersions(this.#part("pass-list"), versions, (text) => {
+    listVersions(this.#part("pass-list"), versions, ({ text, passed }) => {
       this.#chosenText = text;
+      this.#part("answer=pass").textContent = `Download the code that passed ${passed}`;
     });
   }
 

@@ -4,14 +4,16 @@
 import { currentLearner, save } from "../lib/saving.js";
 import { listFiles, writeFile } from "./draft.js";
 import {
+  chooseDownloads,
   choosePasses,
   combinePasses,
-  distance,
-  findBetterPass,
+  findNumber,
   findReplaced,
-  isOurs,
+  makePassId,
   namePass,
   PASS_PREFIX,
+  serves,
+  worth,
 } from "./pass-rules.js";
 
 /** @typedef {import("./versions.js").CodeFile} CodeFile */
@@ -45,7 +47,7 @@ export class Passes {
     return combinePasses(listFiles(PASS_PREFIX), this.#saved, learnerId(), (text) => this.#draft.hasEarlier(text));
   }
 
-  /** The passes that this task offers. */
+  /** The passes that this task offers to restore. */
   get offered() {
     return choosePasses(this.#all, this.#task);
   }
@@ -60,39 +62,54 @@ export class Passes {
    * @param {string} text
    */
   hasPassed(text) {
-    return (
-      this.#passedTexts.has(text) || this.#all.some((pass) => pass.text === text && distance(pass, this.#task) >= 0)
-    );
+    return this.#passedTexts.has(text) || this.#all.some((pass) => pass.text === text && serves(pass, this.#task));
   }
 
   /**
-   * Return the learner's pass of their furthest task, unless it's this text.
+   * Return what the editor's text is known to have passed, such as "round 3", and the `choices` that Download asks about.
+   * `lost` is the last ticked round, if no known code has passed it. `hasFurther` says that the first choice is worth
+   * less than one that may be someone else's.
    * @param {string} text
+   * @param {number} lastTicked A round's number, or 0.
    */
-  findBetter(text) {
-    return findBetterPass(text, this.#all, this.#task);
+  planDownload(text, lastTicked) {
+    const all = this.#all;
+    const { labels } = this.#task;
+    const findBest = (/** @type {import("./pass-rules.js").Pass[]} */ passes) =>
+      Math.max(0, ...passes.map((pass) => worth(pass, this.#task)));
+    const checkedHere = this.#passedTexts.has(text) ? findNumber(this.#task) : 0;
+    const textWorth = Math.max(checkedHere, findBest(all.filter((pass) => pass.text === text)));
+    const choices = chooseDownloads(text, textWorth, all, this.#task);
+    return {
+      choices,
+      passed: labels[textWorth - 1]?.[1],
+      lost: lastTicked > Math.max(textWorth, findBest(all)) ? labels[lastTicked - 1][1] : undefined,
+      hasFurther: choices.some((pass) => !pass.isOwn && worth(pass, this.#task) > worth(choices[0], this.#task)),
+    };
   }
 
   /**
    * Keep a text that has just passed, and make the pass that it replaces an earlier draft.
    * @param {string} text
+   * @param {boolean} isPublished Whether it's a copy of one of our starters or solutions.
    */
-  keep(text) {
+  keep(text, isPublished) {
     this.#passedTexts.add(text);
-    const replaced = findReplaced(text, this.#all, this.#task);
+    const replaced = findReplaced(isPublished, this.#all, this.#task);
     if (!replaced) return;
     const atMs = Math.max(Date.now(), ...replaced.map((pass) => pass.atMs + 1)); // The clock may have been set back.
-    const name = namePass(this.#task.slug, learnerId(), atMs);
+    const id = makePassId(atMs, isPublished);
+    const name = namePass(this.#task.slug, learnerId(), id);
     const isStored = writeFile(name, text);
     for (const pass of replaced) {
-      const isKept = pass.text === text || this.#draft.addEarlier(pass.text);
+      const isKept = pass.text === text || this.#draft.addEarlier(pass.text, this.label());
       if (isStored && isKept) writeFile(pass.name, null); // In full storage, this may be the only copy that lasts.
     }
     const isCurrent = (/** @type {CodeFile} */ file) => !replaced.some((pass) => pass.name === file.name);
     this.#saved = [...this.#saved.filter(isCurrent), { name, text, earlier: [] }];
-    if (!this.#isServerRead && isOurs(text, this.#task)) return; // The server may have the learner's own pass.
+    if (!this.#isServerRead && isPublished) return; // The server may have the learner's own pass.
     // The editor already says if its code is too large for the server.
-    if (new Blob([text]).size <= this.#maxBytes) save(this.#task.url, { id: String(atMs), text });
+    if (new Blob([text]).size <= this.#maxBytes) save(this.#task.url, { id, text });
   }
 
   /** Drop what this page knows, because the learner has deleted their progress. */

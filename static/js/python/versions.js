@@ -1,16 +1,24 @@
 // @ts-check
 // The rules for the earlier versions of a learner's file, and for the code in a progress file.
 
-/** @typedef {{text: string, at: string | null}} Version `at` is when it was set aside, if that is known. */
+/**
+ * @typedef {object} Version
+ * @property {string} text
+ * @property {string | null} at When it was set aside, if that is known.
+ * @property {string} [passed] If it's a pass that was replaced, what it passed, such as "round 3".
+ */
 /** @typedef {{text: string | null, earlier: Version[]}} History `text` is null for the starting code. */
 /** @typedef {History & {name: string}} CodeFile */
 
 /**
- * Return the versions, newest first, with one more. A text is listed only once.
+ * Return the versions, newest first, with one more. A text is listed only once, and keeps what it `passed`.
  * @param {Version[]} earlier
  * @param {Version} version
  */
-export const addVersion = (earlier, version) => [version, ...earlier.filter(({ text }) => text !== version.text)];
+export function addVersion(earlier, version) {
+  const same = earlier.find(({ text }) => text === version.text);
+  return [{ ...same, ...version }, ...earlier.filter(({ text }) => text !== version.text)];
+}
 
 /**
  * Combine this browser's code with imported code. This browser's text stays, and a different one becomes a version.
@@ -65,7 +73,8 @@ export function parseCode(code) {
       check(typeof version?.text === "string", `${field}.earlier[${number}].text`, "a string");
       const isTime = version.at === null || (typeof version.at === "string" && !Number.isNaN(Date.parse(version.at)));
       check(isTime, `${field}.earlier[${number}].at`, "a timestamp or null");
-      return { text: version.text, at: version.at };
+      const { text, at, passed } = version;
+      return typeof passed === "string" ? { text, at, passed } : { text, at };
     });
     return { name: file.name, text: file.text, earlier };
   });

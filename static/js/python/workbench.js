@@ -46,7 +46,7 @@ export class Workbench {
    *   and may throw an error with a message for the learner.
    * @param {Function} options.showResult Takes the result and the job, and returns a status message. May be async.
    * @param {Function} [options.onProgress] Takes whatever progress the running job reports.
-   * @param {() => boolean} [options.isTicked] Whether the page shows the round as passed. A download needs it.
+   * @param {() => number} [options.findLastTicked] The last round so far that has a tick, or 0. A download needs it.
    * @param {AbortSignal} [options.signal] Abort it when the workbench leaves the page, to stop its run.
    */
   constructor(root, options) {
@@ -101,9 +101,12 @@ export class Workbench {
     this.#root.dataset.outcome = result.status;
   }
 
-  /** Keep the text that has just passed this round or exercise. The editor may have changed since it was checked. */
-  keepPass(text) {
-    this.#passes.keep(text);
+  /**
+   * Keep the text that has just passed this round or exercise. The editor may have changed since it was checked.
+   * `isPublished` says that it's a copy of one of our starters or solutions.
+   */
+  keepPass(text, isPublished) {
+    this.#passes.keep(text, isPublished);
     this.#passControls.close();
     this.#updateControls();
   }
@@ -135,7 +138,7 @@ export class Workbench {
     this.#passes = new Passes(this.#draft, editor, JSON.parse(this.#part("task").dataset.task));
     this.#passControls = new PassControls(this.#root, this.#passes, {
       getText: () => this.text,
-      isTicked: this.#options.isTicked,
+      findLastTicked: this.#options.findLastTicked,
       onAsk: () => {
         this.#offer = null;
         this.#updateControls();
@@ -244,7 +247,7 @@ export class Workbench {
     if (versions.length === 1)
       return this.#offerReplacement("Replace your code with the previous draft?", value, message);
     this.#ask("Replace your code with an earlier draft?", { value, message, hasChoice: true });
-    const choose = (text) => {
+    const choose = ({ text }) => {
       this.#offer.value = text;
     };
     listVersions(this.#part("versions"), versions, choose);

@@ -47,6 +47,7 @@ def test_a_replaced_pass_is_an_earlier_draft_on_the_page_and_in_the_export(clien
     assert (passes(client), texts(client)) == (["second"], [None, "first"])
     draft, passed = client.get("/progress/export.json").json["code"]
     assert (draft["name"], [each["text"] for each in draft["earlier"]]) == (EDITOR, ["first"])
+    assert draft["earlier"][0]["passed"] == "round 3"
     assert (passed["text"], passed["earlier"]) == ("second", [])
 
 
