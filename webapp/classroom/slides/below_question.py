@@ -48,14 +48,17 @@ def move_to_notes(block: Block, message: str) -> tuple[Block, list[Omission]]:
 
 
 def _split(block: Block) -> tuple[list[Line], list[Line]]:
-    """Return the lines of the screen up to its first text below the question, and the rest."""
-    if asked_at := block.asked_at:
-        for index, line in enumerate(block.screen):
-            if line.number > asked_at and line.text.strip():
-                rest = block.screen[index:]  # It ends with any footnotes from other slides.
-                cited_above = [each for each in rest if each.number <= asked_at]
-                return block.screen[:index] + cited_above, [each for each in rest if each.number > asked_at]
-    return block.screen, []
+    """Return the lines of the screen up to its first text below the question, and the rest.
+
+    A definition from another slide goes with the line that first cites it.
+    """
+    asked_at = block.asked_at
+    above: list[Line] = []
+    below: list[Line] = []
+    for line in block.screen:
+        is_below = 0 < asked_at < block.cited_at.get(line.number, line.number)
+        (below if is_below and (below or line.text.strip()) else above).append(line)
+    return above, below
 
 
 def _has_listing_or_picture(line: Line) -> bool:

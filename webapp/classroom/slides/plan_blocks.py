@@ -51,6 +51,7 @@ class Block:
     questions: list[OwnQuestion] = field(default_factory=list)
     mistakes: dict[int, str] = field(default_factory=dict)
     heading_pauses: tuple[int, ...] = ()
+    cited_at: dict[int, int] = field(default_factory=dict)  # By the line of each definition from another slide.
     skipped_breaks: set[int] = field(default_factory=set)  # The last lines' indexes, of notes that may have a break.
     has_text: bool = False  # Even if it is only pauses, hidden text or notes that start with "^".
 

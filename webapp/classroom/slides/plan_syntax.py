@@ -184,9 +184,9 @@ def _share_definitions(sources: list[Block], blocks: list[Block]) -> None:
         for label in sorted(
             (cited.keys() - _find_definitions(block).keys()) & definitions.keys(), key=definitions.__getitem__
         ):
-            # It is above or below a question as the line that first cites it is.
-            number = cited[label] if block.has_question else definitions[label].number
-            block.screen += [Line(number, ""), Line(number, definitions[label].text[:1_000])]
+            line = definitions[label]
+            block.cited_at[line.number] = cited[label]
+            block.screen += [Line(line.number, ""), Line(line.number, line.text[:1_000])]
 
 
 def _find_definitions(block: Block) -> dict[str, Line]:

@@ -49,7 +49,7 @@ def test_deleting_an_added_slide_keeps_all_the_text_that_was_there(name):
         ([timed("9 min optional", "1-2"), "## A", timed("0 min optional", "3-8")], 3, [timed("9 min optional", "1-8")]),
         (["1-2\n\nText below", "3-8"], 3, ["1-8"]),
         ([f"1-2\n\n{QUESTION}", "3-8"], 2, ["1-8"]),
-        ([f"1-2\n\n{QUESTION}\n  wraps\n\n- C\n  Note: N", "3-8"], 2, ["1-2\n\n  Note: N", "3-8"]),
+        ([f"1-2\n\n{QUESTION}\n  wraps\n- C\n  Note: N", "3-8"], 2, ["1-2\n\n  Note: N", "3-8"]),
         ([f"1-2\n\n{QUESTION}\n\nText below"], 2, ["1-2\n\nText below"]),
         ([timed("4 min quiz/any", 1), "2-8"], 1, [timed("4 min", 1), "2-8"]),
     ],
@@ -82,6 +82,12 @@ def test_delete_keeps_the_definitions_that_another_slide_cites(citation, index):
 
     assert (slide.html, slide.notes_text) == (Draft(text).slides[3 - index].html, "N")
     assert "figure.png" in slide.html or "A source" in slide.html
+
+
+def test_delete_keeps_a_footnote_that_a_slide_with_a_question_cites():
+    text = f"# T\n\n## Stays\nText[^r]\n\n{QUESTION}\n\n## Goes\n[^r]: A source\n"
+
+    assert "A source" in press(text, delete, 2)
 
 
 @pytest.mark.parametrize(
