@@ -54,6 +54,8 @@ def _find_possible_leaks(
     gains = {number: _count_words(page) - _count_words(old[number - 1]) for number, page in successors.items()}
     page_counts = Counter(word for gained in gains.values() for word in gained)
     new_footer = Counter(word for word, page_count in page_counts.items() if _is_most(page_count, old))
+    for number in left_out:  # An answer such as "True" can also come to most pages, but not to the page that it left.
+        new_footer &= gains[number]
     left_out_words = {word for number in left_out for word in _count_words(old[number - 1])}
     for number in matches.keys() - left_out:
         has_changed = successors[number].image_id != old[number - 1].image_id

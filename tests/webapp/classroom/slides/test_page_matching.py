@@ -80,6 +80,14 @@ def test_word_of_a_new_footer_is_gained_only_where_it_also_comes_elsewhere():
     assert match(old, new, left_out=[5], footers=("Autumn", "Lecture two")) == "1? 2 3 4? 5"
 
 
+@pytest.mark.parametrize("rest", [[], ["Key\nTrue True True"]])
+def test_answer_that_most_pages_gained_is_no_footer(rest):
+    claims = [f"{word} can be {word}ed by {word}ing" for word in ("Ack", "Fail", "Lock")]
+    old, new = [*claims, "End", "Key\nTrue True True"], [*(f"{claim} True" for claim in claims), "End", *rest]
+
+    assert match(old, new, left_out=[5]).startswith("1? 2? 3? 4 ")
+
+
 def test_matching_lets_other_requests_run_for_every_page(monkeypatch):
     turns = []
     monkeypatch.setattr(page_matching, "yield_to_others", lambda: turns.append(1))
