@@ -10,6 +10,7 @@ from webapp.classroom.slides.plan_blocks import Block
 from webapp.classroom.slides.plan_directives import Directive
 from webapp.classroom.slides.plan_lines import OPTION, Line, read_lines
 from webapp.classroom.slides.plan_syntax import HEADINGS_FORMAT, find_place_for_format, read_outline
+from webapp.classroom.slides.reader.option_lists import find_explanation
 
 
 class RangeError(ValueError):
@@ -122,6 +123,7 @@ def find_question(block: Block, lines: list[Line], start: int, end: int) -> rang
     if not first:
         return range(0)
     end = min([end, *(note.number for note in block.notes if note.number > first)])
+    end = min([end, *(lines[index].number for index in find_explanation(lines, first).below)])
     below = (line for line in lines[first:] if first < line.number < end)
     options = takewhile(lambda line: OPTION.fullmatch(line.text) or not line.text[:1].strip(), below)
     return range(first, max((line.number for line in options), default=first) + 1)
