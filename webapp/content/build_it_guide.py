@@ -1,6 +1,7 @@
-"""Build it's guide, as each round shows it."""
+"""Build it's guide, as each round and the code reviews show it."""
 
 import re
+from collections.abc import Callable
 
 from markupsafe import Markup
 
@@ -8,7 +9,7 @@ from lessons.catalog import excerpts
 from webapp.content import markdown
 
 ROUND_FOLD = re.compile(
-    r"^\{\{ fold (?P<title>From round (?P<round>\d+): [^\n]+) \}\}$(?P<passage>.*?)^\{\{ end \}\}$",
+    r"^\{\{ fold (?P<title>From round (?P<round>\d+): (?P<topic>[^\n]+)) \}\}$(?P<passage>.*?)^\{\{ end \}\}$",
     re.DOTALL | re.MULTILINE,
 )
 
@@ -21,4 +22,13 @@ def render_guide(round_number: int) -> Markup:
             return fold[0]
         return f"### {fold['title']}\n{fold['passage']}"
 
-    return markdown.render(ROUND_FOLD.sub(unfold, excerpts.read_source("build_it/guide.md")))
+    return _render(unfold)
+
+
+def render_whole_guide() -> Markup:
+    """Render the guide for a page that has no rounds. Each fold becomes a section, titled with only its topic."""
+    return _render(lambda fold: f"### {fold['topic'][0].upper()}{fold['topic'][1:]}\n{fold['passage']}")
+
+
+def _render(replace_fold: Callable[[re.Match[str]], str]) -> Markup:
+    return markdown.render(ROUND_FOLD.sub(replace_fold, excerpts.read_source("build_it/guide.md")))

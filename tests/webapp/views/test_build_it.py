@@ -145,3 +145,13 @@ def test_the_guide_folds_what_a_later_round_adds_until_that_round(soup, round):
     shown = [term for term in first_rounds if term in guide.text]
     assert shown == [term for term, first in first_rounds.items() if first <= round.number]
     assert all(int(number) <= round.number for number in re.findall(r"round (\d)", guide.text))
+
+
+def test_a_reviews_guide_is_unfolded_and_names_no_round_in_its_headings(soup):
+    guide = soup("/build?review=1").select_one("#view-guide")
+    for fold in guide.select("details"):
+        fold.extract()
+
+    assert "add_to_outbox" in guide.text
+    assert "The outbox" in [heading.text for heading in guide.select("h3")]
+    assert "From round" not in guide.text
