@@ -59,3 +59,17 @@ def test_the_buttons_work_on_a_phone_without_javascript(open_page, view):
     for name in ("Checkout: Enqueue", "Worker B: Claim", "Worker B: Send email", "Worker B: Ack"):
         button(page.get_by_test_id("stage"), name).click()
     expect(page.get_by_test_id("outcome")).to_have_attribute("data-status", "good")
+
+
+@pytest.mark.parametrize("path", ["/job-queue/by-hand", "/idempotent-consumer/race?order=none&skip=1"])
+def test_the_first_move_leaves_play_where_it_was(open_page, path):
+    page = open_page(path, reduced_motion="reduce")
+    page.evaluate("document.fonts.ready")
+    undo = button(page.get_by_test_id("stage"), "Undo")
+    expect(undo).to_be_disabled()
+    before = page.get_by_test_id("play").bounding_box()
+
+    page.locator("#stage a.action:visible").first.click()
+
+    expect(undo).to_be_enabled()
+    assert page.get_by_test_id("play").bounding_box() == pytest.approx(before, abs=1)

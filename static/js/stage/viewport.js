@@ -82,7 +82,8 @@ export function holdFocus() {
   const { owner } = focused.dataset; // Only a button in the diagram has this. It's the ID of the button's box.
   const menuButton = focused.closest(".menu")?.querySelector("summary");
   return () => {
-    if (!owner && document.activeElement !== document.body && isVisible(document.activeElement)) return;
+    const isLost = document.activeElement.matches("body, [data-session] .controls [aria-disabled]"); // as after Reset
+    if (!owner && !isLost && isVisible(document.activeElement)) return;
     const buttons = findAll(".diagram a.action", stage()).filter(isVisible);
     const candidates = [
       buttons.find((button) => button.getAttribute("aria-label") === label),
