@@ -334,3 +334,22 @@ def test_on_a_phone_a_goals_message_leaves_the_clock_and_the_outcome_in_view(ope
     for name in ("clock", "outcome"):
         part = held.scene.get_by_test_id(name).bounding_box()
         assert 0 <= part["y"] < part["y"] + part["height"] <= held.message.bounding_box()["y"]
+
+
+@pytest.mark.parametrize("view", ["log", "diagram"])
+def test_on_a_phone_a_goals_message_covers_no_button_or_tab(open_page, view):
+    path = "/job-queue/by-hand?scene=drive-the-queue&ops=enqueue+claim.A+send.A+ack.A&step=last"
+    page = open_page(path, viewport=PHONE, reduced_motion="reduce")
+    page.get_by_test_id(f"show-{view}").check()
+    page.locator("#stage").evaluate("stage => scrollBy(0, stage.getBoundingClientRect().top - 60)")
+    wait_for_scrolling(page)
+    message = page.locator("#status")
+
+    message.evaluate("message => { message.textContent = 'Goal reached. '.repeat(9); }")
+
+    expect(message).to_be_in_viewport(ratio=0.99)
+    box = message.bounding_box()
+    parts = page.locator("#stage :is(.clock, a.action, .tabs a, .button):visible").all()
+    assert parts
+    for part in (part.bounding_box() for part in parts):
+        assert part["y"] + part["height"] <= box["y"] or part["y"] >= box["y"] + box["height"]

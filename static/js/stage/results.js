@@ -1,9 +1,10 @@
 // A result that the learner can't see is repeated in a status message, so that the page needn't scroll to it.
 
 import { showStatus } from "../lib/status.js";
-import { bottomOf, findAll, sideBySide, topOf, visibleTop } from "./page.js";
+import { findAll, sideBySide, topOf, visibleTop } from "./page.js";
 
 const FIRST_LINE_PX = 32; // The first line says whether the learner was right.
+const KEY_PARTS = "#stage :is(.caption-row > *, .diagram a, .controls > *, .playback, .tabs, .form-actions)";
 
 const status = document.getElementById("status");
 
@@ -25,22 +26,18 @@ export function reportFromScene(scene, result) {
   showStatus(describe(scene, result));
 }
 
-/**
- * On a narrow screen, a message is at the top. If it would cover the clock, the outcome, the caption or Run there,
- * move it below them.
- */
+/** On a narrow screen, put a message in the highest place where it covers the fewest of the stage's key parts. */
 function keepMessageClear() {
   status.style.marginTop = "";
   if (sideBySide.matches || !status.textContent) return;
-  const reach = bottomOf(status);
-  const parts = findAll("#stage .caption-row > *, #stage .form-actions")
-    .filter((part) => getComputedStyle(part).visibility === "visible") // With Log chosen, the tabs lie over the caption.
-    .sort((one, other) => bottomOf(one) - bottomOf(other));
-  for (const part of parts) {
-    const overlaps = topOf(part) < bottomOf(status) && bottomOf(part) > topOf(status);
-    const fitsBelow = bottomOf(part) + reach < innerHeight;
-    if (overlaps && fitsBelow) status.style.marginTop = `${bottomOf(part)}px`;
-  }
+  const { top, bottom } = status.getBoundingClientRect();
+  const parts = findAll(KEY_PARTS)
+    .filter((part) => getComputedStyle(part).visibility === "visible") // With Log chosen, the tabs lie over some.
+    .map((part) => part.getBoundingClientRect());
+  const countCovered = (shift) => parts.filter((part) => part.top < bottom + shift && part.bottom > top + shift).length;
+  const shifts = parts.map((part) => part.bottom).filter((shift) => shift > 0 && bottom + shift < innerHeight);
+  const [best] = [0, ...shifts].sort((one, other) => countCovered(one) - countCovered(other) || one - other);
+  status.style.marginTop = `${best}px`;
 }
 
 new MutationObserver(keepMessageClear).observe(status, { childList: true });
