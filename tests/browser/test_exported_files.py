@@ -292,7 +292,7 @@ def test_a_lectures_runs_have_the_test_ids_of_the_stage(export, open_file, tmp_p
     expect(page.get_by_test_id("position")).to_contain_text("2 of 4")
 
 
-@pytest.mark.parametrize("path", ["/redelivery", "/outbox"])
+@pytest.mark.parametrize("path", ["/redelivery", "/outbox", "/fan-out"])
 def test_a_runs_file_shows_three_rows_of_its_log_on_a_phone(export, open_file, path):
     page = open_file(export(f"{path}?step=last"), viewport={"width": 390, "height": 720})
 

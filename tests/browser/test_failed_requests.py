@@ -19,6 +19,7 @@ def test_a_failed_import_removes_the_report_of_the_one_before(visit):
     page.get_by_role("button", name="Import", exact=True).click()
 
     expect(page.locator("#e-file")).to_contain_text("Import failed")
+    expect(page.locator("#e-file")).not_to_have_css("background-color", "rgba(0, 0, 0, 0)")
     expect(report).to_have_count(0)
     page.reload()
     expect(report).to_have_count(0)

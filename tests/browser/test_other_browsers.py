@@ -468,6 +468,14 @@ def test_in_a_narrow_window_log_takes_the_diagrams_place_and_leaves_the_switch_s
     assert 0 < driver.execute_script(read_top, find(driver, "#log li:nth-last-child(6)")) < top
 
 
+@pytest.mark.sample("webkit")
+def test_in_a_wide_window_the_switch_underlines_its_choice(driver, server):
+    driver.set_window_size(1366, 800)
+    driver.get(f"{server.url}/retries")
+
+    assert find(driver, ".view-switch label:has(:checked)").value_of_css_property("text-decoration-line") == "underline"
+
+
 @pytest.mark.sample("firefox")
 def test_space_pauses_and_resumes_a_run_and_scrolls_once_it_has_ended(driver, server):
     from selenium.webdriver import ActionChains, Keys
