@@ -134,6 +134,9 @@ def test_a_pdfs_pages_and_the_slides_between_them_get_no_pause():
         ("- A\n- [x] B\n    - LATER\n      LATER", "A, *B", questions.NESTED_IN_OPTION),
         ("- A\n  - LATER\n- [x] B\n  - LATER", "A, *B", questions.NESTED_IN_OPTION),
         ("- A\n\n  - LATER\n\n- [x] B", "A, *B", questions.NESTED_IN_OPTION),
+        ("- A\n\n- [x] B\n\n  LATER\n\n  - LATER", "A, *B", questions.BELOW_OPTIONS),
+        ("- A\n\n  a\n\n- [x] B\n\n  b", "A a, *B b", None),
+        ("- A\n\n- B\n\n  b [x]", "A, *B b", questions.KEPT_AS_OPTION),
         ("- A\n - B\n- [x] C", "A, B, *C", None),
         ("- A\n\n  a\n\n- B\n\n  b [x]", "A a, *B b", None),
         ("- A\n- B\n\n- [x] C\n- D", "A, B, *C, D", questions.KEPT_AS_OPTION),
@@ -150,6 +153,10 @@ def test_an_explanation_in_the_list_is_no_option_unless_the_question_needs_it(op
     assert "LATER" not in item.html
     assert item.whole_html.count("LATER") == options.count("LATER")
     assert set(listed(text).values()) - {SKIPPED} == {message} - {None}
+
+
+def test_a_paragraph_below_the_options_is_no_part_of_an_earlier_nested_bullet():
+    assert "<p>LATER</p>" in steps(f"{PLAN}? Who?\n- A\n  - Why\n- [x] B\n\nLATER")[-1]
 
 
 def test_an_option_that_is_commented_out_is_not_one_of_the_two_that_a_question_needs():

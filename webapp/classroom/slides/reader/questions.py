@@ -116,6 +116,8 @@ def _continue(cursor: Cursor, question: OwnQuestion, text: str) -> bool:
     elif question.options and option_lists.is_wrapped(text):
         question.options[-1] = plan_leaks.normalize_option(f"{question.options[-1][:1_000]} {text.strip()}")
     else:
+        if not text and cursor.explanation.nested:
+            cursor.show(Line(number, ""))  # The text below the options is no part of a nested bullet.
         return not text  # The list may have blank lines in it.
     return True
 
