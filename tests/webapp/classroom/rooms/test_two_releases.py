@@ -21,11 +21,10 @@ PLAN_URL = f"/teach/plans/{'a' * 32}"
 pytestmark = pytest.mark.slow
 
 
-@pytest.fixture
-def previous_release(tmp_path):
-    archive = subprocess.run(["git", "archive", PREVIOUS_RELEASE], cwd=ROOT, capture_output=True)
+def unpack_release(commit, tmp_path):
+    archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True)
     if archive.returncode:
-        skip_or_fail(f"needs the commit {PREVIOUS_RELEASE} (git fetch --unshallow)")
+        skip_or_fail(f"needs the commit {commit} (git fetch --unshallow)")
     folder = tmp_path / "previous"
     folder.mkdir()
     subprocess.run(["tar", "-x"], input=archive.stdout, cwd=folder, check=True)
@@ -33,7 +32,7 @@ def previous_release(tmp_path):
     return folder
 
 
-def test_a_class_is_run_and_updated_on_both_releases(previous_release, postgres, monkeypatch):
+def test_a_class_is_run_and_updated_on_both_releases(tmp_path, postgres, monkeypatch):
     def read(server, path):
         status, text, _ = server.request("GET", f"/teach/{room}/{path}")
         assert status == 200
@@ -72,7 +71,7 @@ def test_a_class_is_run_and_updated_on_both_releases(previous_release, postgres,
     database = postgres.create_database()
     with ExitStack() as stack:
         with monkeypatch.context() as patch:
-            patch.chdir(previous_release)
+            patch.chdir(unpack_release(PREVIOUS_RELEASE, tmp_path))
             old = stack.enter_context(closing(Server(database)))
         started = old.request(
             "POST", PLAN_URL, plan=write(WELCOME, QUESTION, OTHER_QUESTION), version=0, action="start"
@@ -82,7 +81,7 @@ def test_a_class_is_run_and_updated_on_both_releases(previous_release, postgres,
         press(old, old, old)
         vote(old, student, "A")
         reworded = QUESTION.replace("Who acks?", "Who acks it?")
-        update(old, WELCOME, reworded, NEW, OTHER_QUESTION, **{"item-1": "restart-2"})
+        update(old, WELCOME, reworded, NEW, OTHER_QUESTION, choice="restart-2")
         vote(old, student, "B")
         before = describe(old)
 
@@ -100,6 +99,5 @@ def test_a_class_is_run_and_updated_on_both_releases(previous_release, postgres,
 
         update(old, NEW, fixed, reworded, OTHER_QUESTION.replace("Leases", "A lease"))
         assert describe(new) == describe(old)
-        # The previous release drops the slides that were kept as shown, as the changelog's upgrade step says.
-        assert list_handout(new) == ["Mix flour", "Who acks", "What expires"]
+        assert list_handout(new) == list_handout(old) == ["jbos", "Mix flour", "Who acks", "What expires"]
         press(new, old)

@@ -1,4 +1,4 @@
-"""A PDF that the previous release stored."""
+"""A PDF that version 0.2.0 stored."""
 
 import subprocess
 import sys
@@ -8,9 +8,9 @@ import pytest
 from tests.pdfs import PHOTO, Page, make_pdf, text
 from tests.webapp.classroom.library.editing.test_pdf_editing import replace_pdf, save
 from tests.webapp.classroom.library.images.test_pdfs import read, sign_in, start_server
-from tests.webapp.classroom.rooms.test_two_releases import previous_release  # noqa: F401
+from tests.webapp.classroom.rooms.test_two_releases import unpack_release
 
-# This runs in the previous release, so it imports that release's tests.
+# This runs in 0.2.0, so it imports that release's tests.
 UPLOAD = """
 import pathlib, sys
 from tests.webapp.classroom.library.test_pdfs import sign_in, start_server, upload
@@ -22,10 +22,11 @@ PAGES = ["Queues", FOOTER_FIRST, "Step 1", "Step 2", Page(PHOTO), "Acks", "Acks\
 
 
 @pytest.mark.slow
-def test_replacing_it_with_the_same_file_moves_no_question(previous_release, tmp_path):  # noqa: F811
+def test_replacing_it_with_the_same_file_moves_no_question(tmp_path):
+    old_release = unpack_release("61b1c50b", tmp_path)
     lecture = make_pdf(*PAGES)
     (tmp_path / "lecture.pdf").write_bytes(lecture)
-    url = subprocess.check_output([sys.executable, "-c", UPLOAD, tmp_path], cwd=previous_release, text=True).strip()
+    url = subprocess.check_output([sys.executable, "-c", UPLOAD, tmp_path], cwd=old_release, text=True).strip()
     teacher = sign_in(start_server(tmp_path))
     numbers = range(1, len(PAGES) + 1)
     plan = "# T\n" + "".join(f"---\n![](lecture.pdf#page={n})\n## Vote {n}\n? Why?\n- A\n- B\n" for n in numbers)
