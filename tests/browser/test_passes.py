@@ -250,6 +250,27 @@ def test_enter_and_tab_indent_as_the_code_does(visit):
         expect(page.locator("textarea")).to_have_value(f"{pasted}\n{unit}if job:\n{unit * 2}x\n{unit}y")
 
 
+def test_enter_lines_up_with_the_statement_in_a_block_of_any_width(visit):
+    page, _ = visit()
+    page.goto(ROUND_1)
+    for body, width in [
+        ("    if db:\n      a = 1\n    b = 2", 4),
+        ("  if db:\n      a = 1", 6),
+        ("   a = 1", 3),
+        ("        a = 1", 8),
+        ("   a = f(\n       1)", 3),
+        ("    a = f(", 8),
+        ("    if db:", 8),
+        ("    if db:  # why", 8),
+        ("    a = 1  # why", 4),
+    ]:
+        write_code(page, f"def worker(db):\n{body}")
+
+        page.keyboard.type("\nx")
+
+        expect(page.locator("textarea")).to_have_value(f"def worker(db):\n{body}\n{' ' * width}x")
+
+
 @pytest.mark.parametrize("unit", ["\t", "  ", "    "], ids=["tabs", "two spaces", "four spaces"])
 def test_indenting_a_whole_body_does_not_change_the_unit(visit, unit):
     page, _ = visit()
