@@ -1,8 +1,9 @@
 """Decides by formula whether a form's value would remove a cause from a whole playground run.
 
 A form asks for a few numbers, but a run may also have bursts, prefetching, failures and more. Each check here takes the
-run and its settings with the value applied, and assumes the worst. If it can't bound the effect of a setting, it says
-no. It never simulates, because a page checks every link that it draws.
+run and its settings with the value applied, and estimates cautiously: it bounds what is fixed, and allows for all but
+`RARE` bad luck in what is random. If it can't estimate the effect of a setting, it says no. It never simulates, because
+a page checks every link that it draws.
 """
 
 import math
@@ -14,7 +15,7 @@ from lessons.extras.playground.model.results import SystemResult
 from lessons.extras.playground.model.settings import MINUTE, JobType, Pool, SystemSettings
 
 RARE = 0.01
-"""The accepted chance that some job in a run with random work waits for longer than the formula says."""
+"""The accepted chance that some job in a random run waits longer, or fails more often, than a formula says."""
 
 
 def lease_covers_every_job(result: SystemResult, fixed: SystemSettings) -> bool:
@@ -59,6 +60,12 @@ def slots_keep_up(result: SystemResult, fixed: SystemSettings) -> bool:
     return wait_ms <= max(MINUTE, min(LATE_MS, QUICK_FACTOR * quickest_ms))
 
 
+def mean_runs(failure_rate: int, attempts: int) -> float:
+    """Return how often a job runs on average, if a percentage of its runs fail and it has a number of attempts."""
+    failing = failure_rate / 100
+    return attempts if failing == 1 else (1 - failing**attempts) / (1 - failing)
+
+
 def _can_use_every_slot(settings: SystemSettings, pool: Pool) -> bool:
     if settings.ordered or settings.drop_prefetched or any(each.kills_worker for each in settings.job_types):
         return False
@@ -73,10 +80,10 @@ def _loses_workers(settings: SystemSettings) -> bool:
 
 def _runs_per_job(result: SystemResult, settings: SystemSettings, job_type: JobType) -> float:
     """Return the runs that a job's failures lead to on average, or the runs that it took if those were more."""
-    success_rate = 1 - job_type.failure_rate / 100
-    expected = job_type.fail_first + (1 / success_rate if success_rate else math.inf)
+    attempts_left = max(0, settings.max_attempts - job_type.fail_first)
+    expected = min(job_type.fail_first, settings.max_attempts) + mean_runs(job_type.failure_rate, attempts_left)
     copies = 1 if settings.enqueue_again_ms is None else 2
-    return max(copies * min(expected, settings.max_attempts), capacity.totals_of(result, job_type).cost)
+    return max(copies * expected, capacity.totals_of(result, job_type).cost)
 
 
 def _busy_slots(result: SystemResult, settings: SystemSettings, job_type: JobType) -> float:
@@ -93,7 +100,16 @@ def _pause_ms(result: SystemResult, settings: SystemSettings) -> float:
 def _retrying_ms(result: SystemResult, settings: SystemSettings) -> int:
     """Return the longest time that a job can spend on its attempts and on the delays between them."""
     delay_ms = (settings.lease_ms or 0) if settings.retry == "lease" else _longest_delay_ms(result, settings)
-    return settings.max_attempts * (result.longest_job_ms + delay_ms)
+    return _most_attempts(result, settings) * (result.longest_job_ms + delay_ms)
+
+
+def _most_attempts(result: SystemResult, settings: SystemSettings) -> int:
+    """Return the attempts that the unluckiest job uses, not counting the time of an outage, which `_pause_ms` has."""
+    failing = max(each.failure_rate for each in settings.job_types) / 100
+    if failing == 1 or result.errors.keys() - {"error", "outage"}:
+        return settings.max_attempts
+    by_chance = math.ceil(math.log(RARE / max(1, result.counts.jobs), failing)) if failing else 0
+    return min(settings.max_attempts, max(each.fail_first for each in settings.job_types) + by_chance + 1)
 
 
 def _queueing_ms(result: SystemResult, settings: SystemSettings, slots: int) -> float:

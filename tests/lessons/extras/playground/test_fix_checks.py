@@ -116,6 +116,26 @@ def test_link_for_too_few_workers_carries_the_failures():
 
 
 @pytest.mark.parametrize(
+    ("settings", "workers"),
+    [
+        ("preset=celery&failure_rate=30", 13),
+        ("preset=bullmq&failure_rate=50", 13),
+        ("attempts=1&failure_rate=95", 13),
+        ("attempts=2&failure_rate=50", 19),
+        ("attempts=2&failure_rate=80", 23),
+        ("preset=sqs&failure_rate=1", 13),
+        ("preset=sqs&failure_rate=30", 18),
+    ],
+)
+def test_link_for_too_few_workers_counts_the_retries_that_the_run_has(settings, workers):
+    report = Report(f"rate=10/s&duration=1s&workers=8&slots=1&run_for=10s&{settings}")
+    advice = next(each for each in report.advice if each.slug == "too-few-workers")
+
+    assert advice.has_numbers
+    assert follow(advice).recommendation.instruction == f"Run {workers} jobs at a time"
+
+
+@pytest.mark.parametrize(
     ("slug", "query"),
     [
         ("too-few-workers", "rate=1/s&duration=3s&fail_first=1&run_for=30s"),
