@@ -115,7 +115,7 @@ SYMPTOMS = (
         "It's stuck, was killed or gave up before it finished.",
         "pause",
         "not running, not processed, not executed, stuck",
-        r"stuck|hangs?|hanging|hung|frozen|freez\w*|unresponsive|forever|never"
+        r"stuck|hangs?|hanging|hung|frozen|freez\w*|unresponsive|never"
         r"|(not|t|stops?|stopped) (being |getting )?(run|start|process|execut|pick|consum|receiv|deliver|respond)\w*",
         "no-trace waiting-idle waiting-busy started crash deploy lock-lost timeout not-found error unexplained done  "
         "slow delayed recurring one-type many all few",
@@ -126,7 +126,7 @@ SYMPTOMS = (
         "It worked, but minutes or hours after it should have.",
         "clock",
         "delayed, slow to start, long wait, clock skew",
-        r"late|slow\w*|latency|delayed (by|for)|too long|long waits?",
+        r"late(?! ack)|slow\w*|latency|delayed (by|for)|too long|long waits?",
         "waiting-idle waiting-busy received crash deploy error  delayed recurring one-type many all few",
         "If a job is always off by whole hours, check the scheduler's time zone and daylight saving time. "
         "If it's always off by some other amount, compare the clocks of the app's and the workers' machines.",
@@ -138,7 +138,7 @@ SYMPTOMS = (
         "eye-off",
         "missing, disappeared, vanished, dropped",
         r"lost|los(e|es|ing|s)|disappear\w*|vanish\w*|dropped|missing (jobs?|tasks?|messages?|events?)"
-        r"|(jobs?|tasks?|messages?|events?) (\w+ )?missing",
+        r"|(jobs?|tasks?|messages?|events?) (\w+ )?missing$",
         "no-trace started crash deploy not-found error unexplained done  slow delayed recurring one-type many all few",
         "If each consumer gets only some of the messages, they share a queue and need [one each](/fan-out). "
         "If you publish to a topic or an exchange, check that a matching subscription or binding existed at the time.",

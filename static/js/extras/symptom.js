@@ -3,6 +3,8 @@
 import { announce } from "../lib/announcer.js";
 import { showStatus, UNREACHABLE } from "../lib/status.js";
 
+const LINKS_WITH_PRODUCT = ["header a[aria-label=Search]", "nav[aria-label=Breadcrumb] a"];
+
 const form = document.getElementById("clues");
 let controller;
 
@@ -15,9 +17,13 @@ form.addEventListener("change", async () => {
   try {
     const response = await fetch(url, { headers: { Accept: "text/html" }, signal });
     if (!response.ok) throw new Error(response.statusText);
-    const causes = new DOMParser().parseFromString(await response.text(), "text/html").getElementById("causes");
+    const page = new DOMParser().parseFromString(await response.text(), "text/html");
+    const causes = page.getElementById("causes");
     if (!causes) throw new Error(UNREACHABLE); // A Wi-Fi sign-in page has answered.
     document.getElementById("causes").replaceWith(causes);
+    for (const link of LINKS_WITH_PRODUCT) {
+      document.querySelector(link).setAttribute("href", page.querySelector(link).getAttribute("href"));
+    }
     const notices = [...causes.querySelectorAll(".notice")].map((notice) => notice.textContent);
     const first = `First cause: ${causes.querySelector(".causes a").textContent}`;
     announce([...notices, first].join(" "));

@@ -49,6 +49,16 @@ def test_developer_goes_from_a_symptom_to_the_value_to_set(open_page, violations
     assert not js or violations(page) == []
 
 
+def test_search_keeps_the_product_that_was_just_chosen(open_page):
+    page = open_page("/troubleshoot/never-ran")
+    page.get_by_label("Your stack").select_option("Celery")
+    expect(page).to_have_url(re.compile("with=celery"))
+    expect(page.get_by_label("Breadcrumb").get_by_role("link")).to_have_attribute("href", "/troubleshoot?with=celery")
+
+    page.locator("header").get_by_role("link", name="Search").click()
+    expect(page.locator(".search-form [name=with]")).to_have_value("celery")
+
+
 @pytest.mark.parametrize("js", [True, False])
 def test_run_apply_and_enter_each_keep_the_stack_and_the_numbers(open_page, js):
     page = open_page("/troubleshoot/lease-too-short", js=js)
