@@ -53,9 +53,10 @@ def charge_attempt(db: DB, order_id: int) -> Iterator[None]:
 
 
 def is_safe_to_replace(db: DB, order_id: int) -> bool:
-    """Return whether a declined order is unpaid and has no unfinished charge.
+    """Return whether a saved order is unpaid and has no unfinished charge.
 
-    Ask only after `pay` raises Declined. A hosted checkout's charges aren't recorded.
+    Ask after `pay` raises Declined, or while no `pay` can be running for the order.
+    A hosted checkout's charges aren't recorded.
     """
     # This is one query because a payment deletes the order's attempts. If another click
     # paid between two queries, the order could seem both unpaid and free of attempts.

@@ -55,8 +55,8 @@ def cart():
 
 
 @pytest.fixture
-def click_pay(db, card, cart):
-    """Return a function that runs the README's `check_out` for the cart, with a card's number."""
+def readme(cart):
+    """Return the README's functions by name. They record the IDs of the carts that they empty in `emptied`."""
 
     def replace_order_id(db, old_id, new_id):
         if cart["order_id"] == old_id:
@@ -64,7 +64,14 @@ def click_pay(db, card, cart):
 
     readme = {}
     exec(CODE.replace("from shop.", "from lessons.take_home_postgres."), readme)
-    readme["replace_order_id"] = replace_order_id
+    emptied = []
+    readme.update(replace_order_id=replace_order_id, empty_cart=lambda db, id: emptied.append(id), emptied=emptied)
+    return readme
+
+
+@pytest.fixture
+def click_pay(db, card, cart, readme):
+    """Return a function that runs the README's `check_out` for the cart, with a card's number."""
 
     def click_pay(number):
         card.number = number
@@ -116,6 +123,31 @@ def test_decline_after_a_timeout_that_did_not_charge_gets_a_new_id_once_it_is_re
     assert click_pay("good") == "declined"
     assert click_pay("good") == "paid"
     assert card.charges == 1
+
+
+def test_cart_can_change_after_a_timeout_that_did_not_charge(db, card, cart, click_pay, readme):
+    assert readme["refresh_cart"](db, 1001) == "open"
+    time_out(card, click_pay, "empty")
+    assert readme["refresh_cart"](db, 1001) == "checking"
+    assert cart == ORDER
+
+    let_hours_pass(db, 1)
+    admin.resolve(db, 1001, was_charged=False)
+    assert readme["refresh_cart"](db, 1001) == "open"
+    cart["total_kobo"] -= 500
+
+    assert click_pay("good") == "paid"
+    assert readme["emptied"] == [cart["order_id"]]
+    assert card.charges == 1
+
+
+def test_cart_is_emptied_after_a_timeout_that_charged(db, card, click_pay, readme):
+    time_out(card, click_pay, "good")
+    let_hours_pass(db, 1)
+    admin.resolve(db, 1001, was_charged=True)
+
+    assert readme["refresh_cart"](db, 1001) == "paid"
+    assert readme["emptied"] == [1001]
 
 
 def test_cart_keeps_its_id_when_the_key_may_be_forgotten(db, card, cart, click_pay):
