@@ -50,6 +50,8 @@ class PlanSummary:
     title: str
     html: str
     minutes: int
+    needs_check: bool
+    """Whether a range of pages ends in `&check`, so the class would see a page that may once have been left out."""
 
 
 @dataclass
@@ -94,7 +96,8 @@ def summarize(text: str) -> PlanSummary:
 def _read_summary(text: str) -> PlanSummary:
     opening, blocks = split_blocks(text[:MAX_CHARACTERS], root())
     html = "" if page_ranges.list_ranges([opening]) else opening.html
-    return PlanSummary(opening.title, html, sum(map(page_ranges.estimate_minutes, blocks)))
+    needs_check = any(pages.needs_check for pages in page_ranges.list_ranges((opening, *blocks)))
+    return PlanSummary(opening.title, html, sum(map(page_ranges.estimate_minutes, blocks)), needs_check)
 
 
 def parse(text: str, pdfs: page_ranges.Pdfs | None = None) -> Plan:

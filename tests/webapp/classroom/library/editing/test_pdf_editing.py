@@ -223,10 +223,12 @@ def test_pdf_is_not_replaced_while_a_range_goes_past_its_end(app):
 def test_stored_check_is_listed_and_a_pages_move_names_one_of_two_pdfs(app):
     teacher = sign_in(app)
     url = upload(teacher, LECTURE).json["location"]
+    assert not read(teacher, "/teach").find("a", string="Pages to check")
     save(teacher, url, "# T\n---\n![](lecture.pdf#page=1-2&check)\nNote: Mine.\n---\n![](b.pdf)", 1)
 
     page = read(teacher, url)
 
+    assert read(teacher, "/teach").find("a", string="Pages to check")["href"].endswith("#left-out")
     assert "Line 3 shows page 2, which you may have left out" in page.select_one("#left-out").text
     assert "lecture.pdf" in page.select_one("[data-page='2'] [data-arrange=move]")["data-label"]
 
