@@ -43,7 +43,7 @@ def test_curl_command_prints_the_captions_as_plain_text():
         command = command.replace("http://127.0.0.1:8000", server.url).replace("/stream", "/stream?pace=0")
         output = subprocess.run(command, shell=True, capture_output=True, encoding="utf-8", check=True).stdout
 
-    printed = [line.removeprefix("data:").strip() for line in output.splitlines()]
+    printed = [line.rstrip() for line in output.splitlines()]
     captions = [run.caption(number) for number in range(2, run.last + 1)]
     assert printed == [caption for caption in captions if caption in printed]  # Play skips clock ticks and empty polls.
     assert {run.caption(step) for step in ("crash", "lease-expires", "second-receipt", run.last)} <= set(printed)

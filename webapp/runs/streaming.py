@@ -38,4 +38,4 @@ def stream_run(load_view: Callable[[], Playback], step_template: str, stage_temp
         paused = view.at(number, playing=False, stop_at=None)
         return render("_final_event.html", view=paused, stage=render_path(stage_template, view=paused))
 
-    return sse.play(view.step, view.play_stops, view.first_duration_ms, render_event, view.durations_ms)
+    return sse.send_paced(view.step, view.play_stops, view.first_duration_ms, render_event, view.durations_ms)

@@ -79,7 +79,7 @@ def stream() -> Response:
     def render_event(count: int) -> str:
         return render_template("testing/_results.html", **_results_context(results[:count]))
 
-    return sse.play(0, range(1, len(results) + 1), pace_ms, render_event)
+    return sse.send_paced(0, range(1, len(results) + 1), pace_ms, render_event)
 
 
 def _results_context(results: Sequence[TestResult]) -> dict[str, Any]:

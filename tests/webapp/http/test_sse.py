@@ -29,11 +29,11 @@ def app(clock):
     @app.get("/")
     def stream():
         text = request.args.get("text", "x")
-        return sse.play(0, range(1, 6), 2_000, lambda number: app.rendered.append(number) or text * 1_000)
+        return sse.send_paced(0, range(1, 6), 2_000, lambda number: app.rendered.append(number) or text * 1_000)
 
     @app.get("/uneven")
     def uneven():
-        return sse.play(0, range(1, 5), 2_000, lambda number: f"at {clock.now:g} s", {1: 5_000, 3: 500})
+        return sse.send_paced(0, range(1, 5), 2_000, lambda number: f"at {clock.now:g} s", {1: 5_000, 3: 500})
 
     return app
 

@@ -79,7 +79,7 @@ def stream() -> Response:
 
     # A run that isn't recorded in detail has less to read at each step, so it plays faster.
     pace_ms = view.pace_ms if view.result.detailed else view.pace_ms // 5
-    return sse.play(view.step, range(1, end + 1), pace_ms, render_step)
+    return sse.send_paced(view.step, range(1, end + 1), pace_ms, render_step)
 
 
 @bp.app_template_global()
