@@ -36,7 +36,7 @@ def main() -> None:
     frames = []
     with Server("--class", "--host", "127.0.0.1") as server, sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=shutil.which("chromium-headless-shell"))
-        page = browser.new_page(viewport={"width": 900, "height": 680}, reduced_motion="reduce")
+        page = browser.new_page(viewport={"width": 1000, "height": 720}, reduced_motion="reduce")
         for step in contents.scenario(SCENARIO).play().recording.stops:
             page.goto(f"{server.url}/{SCENARIO}?view=embed&step={step}")
             expect(page.get_by_test_id("position")).to_contain_text(f"Step {step} ")
