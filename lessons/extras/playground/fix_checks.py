@@ -60,7 +60,7 @@ def slots_keep_up(result: SystemResult, fixed: SystemSettings) -> bool:
     return wait_ms <= max(MINUTE, min(LATE_MS, QUICK_FACTOR * quickest_ms))
 
 
-def mean_runs(failure_rate: int, attempts: int) -> float:
+def mean_runs(failure_rate: float, attempts: int) -> float:
     """Return how often a job runs on average, if a percentage of its runs fail and it has a number of attempts."""
     failing = failure_rate / 100
     return attempts if failing == 1 else (1 - failing**attempts) / (1 - failing)

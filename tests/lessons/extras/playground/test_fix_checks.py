@@ -125,6 +125,7 @@ def test_link_for_too_few_workers_carries_the_failures():
         ("attempts=2&failure_rate=80", 23),
         ("preset=sqs&failure_rate=1", 13),
         ("preset=sqs&failure_rate=30", 18),
+        ("preset=sqs&failure_rate=4.4", 14),
     ],
 )
 def test_link_for_too_few_workers_counts_the_retries_that_the_run_has(settings, workers):
