@@ -47,10 +47,12 @@ def test_whatever_is_below_the_options_waits_for_one_press(start, below):
     assert "LATER" in after
 
 
-def test_an_indented_paragraph_between_two_options_is_part_of_the_first():
-    options = lesson_plans.parse(f"{PLAN}? Who?\n- A\n\n  or B\n\n- C\n  or D").items[0].question.options
+def test_the_paragraphs_below_options_wait_in_their_order():
+    text = f"{PLAN}? Who?\n- A\n\n  First\n  one\n\n  Second\n- B\n\n  Third\n- C\n\n  Fourth\n\nFifth"
 
-    assert [option.text for option in options[:-1]] == ["A or B", "C or D"]
+    assert (
+        steps(text)[-1].replace("\n", " ") == "<p>First one</p> <p>Second</p> <p>Third</p> <p>Fourth</p> <p>Fifth</p>"
+    )
 
 
 def test_a_pause_directly_below_the_options_takes_no_second_press():
@@ -135,10 +137,12 @@ def test_a_pdfs_pages_and_the_slides_between_them_get_no_pause():
         ("- A\n  - LATER\n- [x] B\n  - LATER", "A, *B", questions.NESTED_IN_OPTION),
         ("- A\n\n  - LATER\n\n- [x] B", "A, *B", questions.NESTED_IN_OPTION),
         ("- A\n\n- [x] B\n\n  LATER\n\n  - LATER", "A, *B", questions.BELOW_OPTIONS),
-        ("- A\n\n  a\n\n- [x] B\n\n  b", "A a, *B b", None),
+        ("- A\n\n  LATER\n\n- [x] B\n\n  LATER", "A, *B", questions.BELOW_OPTIONS),
+        ("- [x] A\n\n  LATER\n  LATER\n\n- B", "*A, B", questions.BELOW_OPTIONS),
+        ("- A\n  a\n\n  LATER\n- [x] B\n  b", "A a, *B b", questions.BELOW_OPTIONS),
         ("- A\n\n- B\n\n  b [x]", "A, *B b", questions.KEPT_AS_OPTION),
         ("- A\n - B\n- [x] C", "A, B, *C", None),
-        ("- A\n\n  a\n\n- B\n\n  b [x]", "A a, *B b", None),
+        ("- A\n\n  a\n\n- B\n\n  b [x]", "A a, *B b", questions.KEPT_AS_OPTION),
         ("- A\n- B\n\n- [x] C\n- D", "A, B, *C, D", questions.KEPT_AS_OPTION),
         ("- A\n- B\n\n<!-- Hm -->\n- C [x]", "A, B, *C", questions.KEPT_AS_OPTION),
         ("- A\n- B\n  - [x] C", "A, B, *C", questions.KEPT_AS_OPTION),

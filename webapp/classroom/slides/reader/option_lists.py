@@ -1,7 +1,7 @@
 """Which lines of the list below a question explain it, and so are no part of its options.
 
-The options end at the first blank line after two of them that have no blank line between them, or at a paragraph below
-the last one, unless an earlier option has a paragraph too. A bullet that is nested in an option is no option.
+An option is a bullet and the lines that it wraps onto, so a paragraph or a bullet that is nested in it is an
+explanation. So is everything below the first blank line after two options that have no blank line between them.
 If that would leave out an "[x]", or leave only one option, the whole list is options.
 """
 
@@ -33,7 +33,7 @@ class Explanation:
 def find_explanation(lines: list[Line], start: int) -> Explanation:
     """Sort the lines of the list that starts at an index."""
     found = Explanation()
-    paragraphs: dict[int, int] = {}  # The index at which an option's second paragraph starts, by the option's number.
+    paragraph: int | None = None  # Where the first paragraph that is nested in the latest option starts.
     count = margin = 0
     is_tight = has_gap = is_nested = False
     for index, text in _read_list(lines, start):
@@ -45,15 +45,16 @@ def find_explanation(lines: list[Line], start: int) -> Explanation:
             margin = margin if count else indent
             count += 1
             has_gap = is_nested = False
+            paragraph = None
         else:
             has_gap |= not text
             is_nested |= bool(OPTION.fullmatch(text))
+            if count and text and has_gap and not is_nested:
+                paragraph, is_nested = index, True
             if is_nested:
                 found.nested.add(index)
-            elif text and has_gap:
-                paragraphs.setdefault(count, index)
-    if count > 1 and paragraphs.keys() == {count}:
-        found.below = {index for index, _ in _read_list(lines, paragraphs[count])}
+    if paragraph is not None:  # No option follows it, so it's ordinary text below the question.
+        found.below = {index for index, _ in _read_list(lines, paragraph)}
     indexes = [index for index in found.nested | found.below if lines[index].text.strip()]
     if indexes and (count < 2 or any(plan_leaks.has_mark(lines[index].text) for index in indexes)):
         return Explanation(kept=min(indexes))

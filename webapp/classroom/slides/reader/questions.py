@@ -107,7 +107,7 @@ def _continue(cursor: Cursor, question: OwnQuestion, text: str) -> bool:
         cursor.report(number, KEPT_AS_OPTION)
     if index in cursor.explanation.nested:
         if index - 1 not in cursor.explanation.nested:
-            cursor.report(number, NESTED_IN_OPTION)
+            cursor.report(number, NESTED_IN_OPTION if OPTION.fullmatch(text) else BELOW_OPTIONS)
         markup = plan_markup.MarkupReader([Line(number, text.strip())], cursor.dialect.is_deck).read(0)
         cursor.show(Line(number, markup.text))
     elif option := OPTION.fullmatch(text):
