@@ -2,6 +2,7 @@
 
 import ctypes
 import io
+import math
 import unicodedata
 from contextlib import closing, suppress
 from functools import lru_cache
@@ -16,10 +17,11 @@ from webapp.classroom.pictures.models import ConversionError
 
 DAMAGED = "is a damaged PDF. Save it again from the program that made it"
 HAS_NOTES = (
-    "seems to have notes beside its slides, where the class would see them: page {} is as wide as two slides. "
+    "seems to have notes next to its slides, where the class would see them: page {} is as {} as two slides. "
     'Turn off "show notes on second screen" in Beamer or Typst, or else save it with 16:9 pages'
 )
 MAX_PAGE_RATIO = 2.45  # Of width to height. "21:9" screens have up to 2.4, and two 5:4 slides side by side have 2.5.
+SLIDE_RATIOS = (4 / 3, 16 / 10, 16 / 9)  # Two of these, one above the other, have a shape that A4 and Letter don't.
 SCREEN_PX = (1920, 1080)
 MIN_CONTRAST = 8  # Of 255. Anything fainter looks like one flat color.
 MAX_EXAMINED_CHARACTERS = 4 * MAX_PAGE_CHARACTERS
@@ -31,13 +33,15 @@ Texts = dict[int, dict[int, tuple[int, int, int, int]]]
 
 
 def count_pages(path: str) -> int:
-    """Return the number of pages in the PDF at a path. Raises ConversionError, also for notes beside a slide."""
+    """Return the number of pages in the PDF at a path. Raises ConversionError, also for notes next to a slide."""
     pdf = _open(path)
     for index in range(min(len(pdf), MAX_SLIDES)):
         with suppress(pdfium.PdfiumError):  # `render_page` reports a damaged page.
             width, height = pdf.get_page_size(index)
             if width > MAX_PAGE_RATIO * height:
-                raise ConversionError(HAS_NOTES.format(index + 1))
+                raise ConversionError(HAS_NOTES.format(index + 1, "wide"))
+            if any(math.isclose(2 * width, ratio * height, rel_tol=0.005) for ratio in SLIDE_RATIOS):
+                raise ConversionError(HAS_NOTES.format(index + 1, "high"))
     return len(pdf)
 
 

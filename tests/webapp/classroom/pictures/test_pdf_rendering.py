@@ -178,6 +178,24 @@ def test_notes_beside_a_slide_are_found_after_an_ordinary_cover(tmp_path):
         pdf_rendering.count_pages(str(file))
 
 
+@pytest.mark.parametrize("slide", [(362.835, 272.126), (453.543, 283.465), (453.543, 255.118), (841.89, 473.56)])
+def test_pages_as_high_as_two_slides_are_refused(tmp_path, slide):
+    width, height = slide  # Beamer's 4:3, 16:10 and 16:9, and Touying's default.
+    file = tmp_path / "a.pdf"
+    file.write_bytes(make_pdf("Cover", Page(text("Note"), f"/MediaBox [0 0 {width} {2 * height}]")))
+
+    with pytest.raises(ConversionError, match="page 2 is as high as two slides"):
+        pdf_rendering.count_pages(str(file))
+
+
+def test_upright_paper_and_upright_slides_are_accepted(tmp_path):
+    sizes = {"A4": "595 842", "Letter": "612 792", "Legal": "612 1008", "3:4": "540 720", "9:16": "405 720"}
+    file = tmp_path / "a.pdf"
+    file.write_bytes(make_pdf(*(Page(text(name), f"/MediaBox [0 0 {size}]") for name, size in sizes.items())))
+
+    assert pdf_rendering.count_pages(str(file)) == len(sizes)
+
+
 @pytest.mark.parametrize("ratio", [16 / 10, 16 / 9, 21 / 9, 3440 / 1440, 3840 / 1600])
 def test_wide_slides_are_accepted(tmp_path, ratio):
     file = tmp_path / "a.pdf"
