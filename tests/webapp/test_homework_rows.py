@@ -280,12 +280,15 @@ def test_beside_an_lms_name_only_loose_files_that_are_not_code_lose_their_rows(n
         (["class/kim/a.py", "class/lou/a.py", "class/ned/README.md", "roster.csv"], "kim lou ned"),
         (["Marks.XLSX", "fall/class/kim/a.py", "fall/class/lou/a.py", "fall/roster.csv"], "kim lou"),
         ([*(f"class/{name}" for name in CLASS), "roster.csv"], "32 31"),
+        (["README.md", "class/kim/a.py", "class/lou/a.py", "class/ned/README.md", "roster.csv"], "kim lou ned"),
+        (["class/kim/a.py", "class/lou/a.py", "readme"], "kim lou"),
+        (["kim/a.py", "lou.md"], "kim lou.md"),
         (["kim/a.py", "lou/data.csv"], "kim lou"),
         (["kim/a.py", "lou.xlsx", "ned/a.py"], "kim lou.xlsx ned"),
         (["Kim_7_assignsubmission_file/a.py", "Lou_8_assignsubmission_file_a.csv"], "7 8"),
     ],
 )
-def test_a_roster_beside_the_classs_folder_is_ignored_but_a_students_spreadsheet_is_not(names, ids):
+def test_a_roster_or_readme_beside_the_classs_folder_is_ignored_but_a_students_file_is_not(names, ids):
     assert list_ids(names) == ids.split()
 
 

@@ -1,11 +1,12 @@
 """Decide what gets a row: every Python file, and every student who handed in none.
 
 Each file, folder or zip at the top of the download is one student's. A folder or a zip that holds everything else
-doesn't count as the top, even with a roster beside it. An LMS names each item after its student, so its names count
-at any depth.
+doesn't count as the top, even with a roster or a README beside it. An LMS names each item after its student, so its
+names count at any depth.
 """
 
 import posixpath
+import re
 from collections import defaultdict
 from collections.abc import Container, Iterator, Sequence
 from dataclasses import dataclass, field
@@ -14,7 +15,7 @@ from pathlib import PurePosixPath
 from webapp.homework.entries import Entry, UnreadableFile, is_zip, leave_out_tools, unpack
 from webapp.homework.lms_names import MOODLE, NamedItem, Parts, Student, find_named_items, list_stray_files
 
-ROSTER_SUFFIXES = (".csv", ".xlsx")
+GRADERS_FILE = re.compile(r".*\.(csv|xlsx)|readme(\.\w+)?", re.IGNORECASE)
 
 
 @dataclass(frozen=True)
@@ -54,9 +55,9 @@ def read_download(given: Sequence[Entry]) -> Download:
     download = Download([], {})
     wrappers = list(_list_wrappers(entries))
     named = find_named_items(entries, wrappers)
-    if rosters := _list_rosters(entries, named):
-        download.other_files.update((name(parts), "") for parts in rosters)
-        entries = [entry for entry in entries if entry.parts not in rosters]
+    if graders_files := _list_graders_files(entries, named):
+        download.other_files.update((name(parts), "") for parts in graders_files)
+        entries = [entry for entry in entries if entry.parts not in graders_files]
         wrappers = list(_list_wrappers(entries))
         named = find_named_items(entries, wrappers)
     stray_files = list_stray_files(entries, named)
@@ -119,12 +120,12 @@ def _is_a_class(items: Sequence[NamedItem]) -> bool:
     return len({item.student for item in items}) > 1 or items[0].pattern is MOODLE
 
 
-def _list_rosters(entries: Sequence[Entry], named: Container[Parts]) -> list[Parts]:
-    """Return the spreadsheets that no LMS named, and that are beside a folder or a zip which holds everything else."""
+def _list_graders_files(entries: Sequence[Entry], named: Container[Parts]) -> list[Parts]:
+    """Return the spreadsheets and READMEs that no LMS named, beside a folder or a zip which holds everything else."""
     files = (entry.parts for entry in entries if entry.open and entry.source is None and entry.parts not in named)
-    sheets = [parts for parts in files if parts[-1].lower().endswith(ROSTER_SUFFIXES)]
-    depth = len(list(_list_wrappers(entries, ignored=set(sheets))))
-    return [parts for parts in sheets if len(parts) <= depth]
+    candidates = [parts for parts in files if GRADERS_FILE.fullmatch(parts[-1])]
+    depth = len(list(_list_wrappers(entries, ignored=set(candidates))))
+    return [parts for parts in candidates if len(parts) <= depth]
 
 
 def _list_wrappers(entries: Sequence[Entry], ignored: Container[Parts] = ()) -> Iterator[Parts]:
