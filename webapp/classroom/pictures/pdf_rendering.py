@@ -18,7 +18,8 @@ from webapp.classroom.pictures.models import ConversionError
 DAMAGED = "is a damaged PDF. Save it again from the program that made it"
 HAS_NOTES = (
     "seems to have notes next to its slides, where the class would see them: page {} is as {} as two slides. "
-    'Turn off "show notes on second screen" in Beamer or Typst, or else save it with 16:9 pages'
+    'Turn off "show notes on second screen" in Beamer or Typst. '
+    "If it has no notes, save it with 16:9, A4 or Letter pages"
 )
 MAX_PAGE_RATIO = 2.45  # Of width to height. "21:9" screens have up to 2.4, and two 5:4 slides side by side have 2.5.
 SLIDE_RATIOS = (4 / 3, 16 / 10, 16 / 9)  # Two of these, one above the other, have a shape that A4 and Letter don't.
