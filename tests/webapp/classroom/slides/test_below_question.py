@@ -140,6 +140,9 @@ def test_a_pdfs_pages_and_the_slides_between_them_get_no_pause():
         ("- A\n\n  LATER\n\n- [x] B\n\n  LATER", "A, *B", questions.BELOW_OPTIONS),
         ("- [x] A\n\n  LATER\n  LATER\n\n- B", "*A, B", questions.BELOW_OPTIONS),
         ("- A\n  a\n\n  LATER\n- [x] B\n  b", "A a, *B b", questions.BELOW_OPTIONS),
+        ("- A\n- B\n\n  LATER\n\n- [x] C\n\n  LATER", "A, B, *C", questions.BELOW_OPTIONS),
+        ("- A\n- [x] B\n\n  LATER\n\n- C\n- D", "A, *B, C, D", questions.BELOW_OPTIONS),
+        ("- A\n- [x] B\n\n  LATER\n\n- C\n\n- LATER", "A, *B, C", questions.BELOW_OPTIONS),
         ("- A\n\n- B\n\n  b [x]", "A, *B b", questions.KEPT_AS_OPTION),
         ("- A\n - B\n- [x] C", "A, B, *C", None),
         ("- A\n\n  a\n\n- B\n\n  b [x]", "A a, *B b", questions.KEPT_AS_OPTION),
@@ -157,6 +160,21 @@ def test_an_explanation_in_the_list_is_no_option_unless_the_question_needs_it(op
     assert "LATER" not in item.html
     assert item.whole_html.count("LATER") == options.count("LATER")
     assert set(listed(text).values()) - {SKIPPED} == {message} - {None}
+
+
+def test_nested_bullets_wait_even_if_a_blank_line_is_above_the_right_option():
+    text = f"{PLAN}? Who?\n- A\n- B\n  - LATER\n\n- [x] C\n  - LATER"
+    (item,) = lesson_plans.parse(text).items
+
+    assert [option.text for option in item.question.options[:-1]] == ["A", "B", "C"]
+    assert (item.html.count("LATER"), item.whole_html.count("LATER")) == (0, 2)
+
+
+def test_bullets_below_options_with_nested_bullets_wait_too():
+    assert words(f"{PLAN}Context\n\n? Who?\n- A\n  - One\n- [x] B\n  - Two\n\n- Three") == [
+        "Context",
+        "Context One Two Three",
+    ]
 
 
 def test_a_paragraph_below_the_options_is_no_part_of_an_earlier_nested_bullet():

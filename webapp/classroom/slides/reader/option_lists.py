@@ -1,8 +1,9 @@
 """Which lines of the list below a question explain it, and so are no part of its options.
 
 An option is a bullet and the lines that it wraps onto, so a paragraph or a bullet that is nested in it is an
-explanation. So is everything below the first blank line after two options that have no blank line between them.
-If that would leave out an "[x]", or leave only one option, the whole list is options.
+explanation. Once two options have no blank line between them, so are the bullets below a later blank line, unless that
+line only sets off an option's paragraph. Lines are options anyway if the question would lose an "[x]" without them, or
+have only one option.
 """
 
 import re
@@ -22,7 +23,7 @@ NESTING = 2  # As in Markdown, one stray space doesn't nest a bullet.
 class Explanation:
     """The indexes of the lines that are `nested` in the options, and of those `below` the blank line that ends them.
 
-    Both are empty if the question needs those lines as options. `kept` is then the index of the first.
+    If the question needs such lines as options, they are in neither, and `kept` is the index of the first.
     """
 
     nested: set[int] = field(default_factory=set)
@@ -30,34 +31,33 @@ class Explanation:
     kept: int | None = None
 
 
+@dataclass
+class _Bullet:
+    """A bullet that isn't nested in another. `start`, `nested` and `paragraph` are indexes of lines."""
+
+    start: int
+    nested: list[int] = field(default_factory=list)
+    has_blank_line: bool = False
+    """Whether there is one anywhere between it and the next bullet."""
+    paragraph: int | None = None
+    """Where the first paragraph starts, if that comes before any nested bullet."""
+
+
 def find_explanation(lines: list[Line], start: int) -> Explanation:
     """Sort the lines of the list that starts at an index."""
+    texts = dict(_read_list(lines, start))
+    bullets = _read_bullets(texts)
+    options = bullets[: _count_options(bullets)]
     found = Explanation()
-    paragraph: int | None = None  # Where the first paragraph that is nested in the latest option starts.
-    count = margin = 0
-    is_tight = has_gap = is_nested = False
-    for index, text in _read_list(lines, start):
-        indent = len(text) - len(text.lstrip())
-        if is_tight and has_gap:
-            found.below.add(index)
-        elif OPTION.fullmatch(text) and (not count or indent < margin + NESTING):
-            is_tight |= bool(count) and not has_gap
-            margin = margin if count else indent
-            count += 1
-            has_gap = is_nested = False
-            paragraph = None
-        else:
-            has_gap |= not text
-            is_nested |= bool(OPTION.fullmatch(text))
-            if count and text and has_gap and not is_nested:
-                paragraph, is_nested = index, True
-            if is_nested:
-                found.nested.add(index)
-    if paragraph is not None:  # No option follows it, so it's ordinary text below the question.
-        found.below = {index for index, _ in _read_list(lines, paragraph)}
-    indexes = [index for index in found.nested | found.below if lines[index].text.strip()]
-    if indexes and (count < 2 or any(plan_leaks.has_mark(lines[index].text) for index in indexes)):
-        return Explanation(kept=min(indexes))
+    if rest := bullets[len(options) :]:
+        found.below = {index for index in texts if index >= rest[0].start}
+        if any(plan_leaks.has_mark(texts[index]) for index in found.below):
+            options, found = bullets, Explanation(kept=rest[0].start)
+    found.nested = {index for option in options for index in option.nested}
+    if found.nested and (len(options) < 2 or any(plan_leaks.has_mark(texts[index]) for index in found.nested)):
+        return Explanation(kept=min(found.nested))
+    if options and options[-1].paragraph:  # No option follows it, so it's ordinary text below the question.
+        found.below = {index for index in texts if index >= options[-1].paragraph}
     return found
 
 
@@ -65,6 +65,34 @@ def is_wrapped(text: str) -> bool:
     """Return whether a line could go on with the bullet above it."""
     is_private = DECORATED_NOTES.match(text) or text.lstrip().lower().startswith(PRIVATE_STARTS)
     return text[:1].isspace() and not is_private
+
+
+def _read_bullets(texts: dict[int, str]) -> list[_Bullet]:
+    bullets: list[_Bullet] = []
+    margin = 0
+    for index, text in texts.items():
+        indent = len(text) - len(text.lstrip())
+        is_bullet = bool(OPTION.fullmatch(text))
+        if is_bullet and (not bullets or indent < margin + NESTING):
+            margin = margin if bullets else indent
+            bullets.append(_Bullet(index))
+        elif bullets:
+            last = bullets[-1]
+            last.has_blank_line |= not text
+            if text and not is_bullet and last.has_blank_line and not last.nested:
+                last.paragraph = index
+            if is_bullet or last.paragraph or last.nested:
+                last.nested.append(index)
+    return bullets
+
+
+def _count_options(bullets: list[_Bullet]) -> int:
+    is_tight = False
+    for count, bullet in enumerate(bullets, start=1):
+        if is_tight and bullet.has_blank_line and not bullet.paragraph:  # A paragraph needs its blank lines.
+            return count
+        is_tight |= not bullet.has_blank_line
+    return len(bullets)
 
 
 def _read_list(lines: list[Line], start: int) -> Iterator[tuple[int, str]]:

@@ -15,12 +15,12 @@ DETAILS_IN_OPTION = (
     "without indenting it. If it's only the tag's name, put it in backticks"
 )
 MARKERS = re.compile(r"\s*[-*+•?]\s*(?:\[[ xX]?\]\s*)?")
-NO_OPTION = "is no part of the options, so the vote doesn't show it. If it should be, {}"
+NO_OPTION = "is read as an explanation, so the vote doesn't show it. If it belongs in the vote, {}"
 BELOW_OPTIONS = NO_OPTION.format("delete the blank line above it")
 NESTED_IN_OPTION = NO_OPTION.format("indent it like the first option")
 KEPT_AS_OPTION = (
-    'is shown with the options, like the rest of its list, because the question would otherwise lose an "[x]" or have '
-    "only one option. To hold back an explanation, put it below the options and a blank line"
+    'is shown with the options, because the question would otherwise lose an "[x]" or have only one option. '
+    "To hold back an explanation, put it below the options and a blank line"
 )
 
 
