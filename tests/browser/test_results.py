@@ -336,6 +336,21 @@ def test_on_a_phone_a_goals_message_leaves_the_clock_and_the_outcome_in_view(ope
         assert 0 <= part["y"] < part["y"] + part["height"] <= held.message.bounding_box()["y"]
 
 
+def test_on_a_phone_a_tap_closes_a_message_and_leaves_the_run_alone(open_page):
+    page = open_page("/redelivery/short-lease?step=last", viewport=PHONE, reduced_motion="reduce")
+    page.get_by_test_id("show-log").check()
+    page.locator("#stage").evaluate("stage => stage.scrollIntoView()")
+    wait_for_scrolling(page)
+    message = page.locator("#status")
+    message.evaluate("message => { message.textContent = 'Goal reached. '.repeat(9); }")
+    caption = page.get_by_test_id("caption").text_content()
+
+    message.click()
+
+    expect(message).to_be_empty()
+    expect(page.get_by_test_id("caption")).to_have_text(caption)
+
+
 @pytest.mark.parametrize("view", ["log", "diagram"])
 def test_on_a_phone_a_goals_message_covers_no_button_or_tab(open_page, view):
     path = "/job-queue/by-hand?scene=drive-the-queue&ops=enqueue+claim.A+send.A+ack.A&step=last"

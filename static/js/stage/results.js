@@ -17,7 +17,8 @@ function describe(scene, result) {
 /** Repeat a scene's result if its first line is off the screen. The caller announces it to screen readers. */
 export function repeatIfOffScreen(scene, result) {
   const top = topOf(result);
-  const isOffScreen = top < visibleTop() || top + FIRST_LINE_PX > innerHeight;
+  const textTop = top + Number.parseFloat(getComputedStyle(result).paddingTop);
+  const isOffScreen = textTop < visibleTop() || top + FIRST_LINE_PX > innerHeight;
   if (isOffScreen) showStatus(describe(scene, result), { quiet: true });
 }
 
@@ -40,6 +41,7 @@ function keepMessageClear() {
   status.style.marginTop = `${best}px`;
 }
 
+status.addEventListener("click", () => showStatus("", { quiet: true }));
 new MutationObserver(keepMessageClear).observe(status, { childList: true });
 for (const type of ["stage:change", "change"]) document.addEventListener(type, keepMessageClear);
 addEventListener("scroll", keepMessageClear);
