@@ -115,6 +115,18 @@ def test_with_one_cookie_a_replaced_pass_is_labeled_and_partial_credit_is_handed
     assert preview_all(page, "Earlier drafts", "Preview of the draft")[0] == first
 
 
+def test_a_replaced_pass_is_shown_before_it_is_restored_even_if_it_is_the_only_draft(visit):
+    page, _ = visit()
+    first, second = (f"{SOLUTIONS[1]}NAME = {name!r}\n" for name in ("first", "second"))
+    page.goto(ROUND_1)
+    for code in (first, second):
+        pass_with(page, code)
+
+    button(page, "Restore draft").click()
+
+    assert preview_all(page, "Earlier drafts", "Preview of the draft") == [first]
+
+
 def test_two_learners_on_one_browser_each_keep_their_pass(visit):
     page, _ = visit()
     first, second = (f"{SOLUTIONS[1]}NAME = {name!r}\n" for name in ("first", "second"))
