@@ -36,13 +36,16 @@ Texts = dict[int, dict[int, tuple[int, int, int, int]]]
 def count_pages(path: str) -> int:
     """Return the number of pages in the PDF at a path. Raises ConversionError, also for notes next to a slide."""
     pdf = _open(path)
+    doubled: list[int] = []
     for index in range(min(len(pdf), MAX_SLIDES)):
         with suppress(pdfium.PdfiumError):  # `render_page` reports a damaged page.
             width, height = pdf.get_page_size(index)
             if width > MAX_PAGE_RATIO * height:
                 raise ConversionError(HAS_NOTES.format(index + 1, "wide"))
             if any(math.isclose(2 * width, ratio * height, rel_tol=0.005) for ratio in SLIDE_RATIOS):
-                raise ConversionError(HAS_NOTES.format(index + 1, "high"))
+                doubled.append(index + 1)
+    if len(doubled) > len(pdf) / 2:  # A photo or a book's page among the slides can have that shape too.
+        raise ConversionError(HAS_NOTES.format(doubled[0], "high"))
     return len(pdf)
 
 

@@ -182,10 +182,17 @@ def test_notes_beside_a_slide_are_found_after_an_ordinary_cover(tmp_path):
 def test_pages_as_high_as_two_slides_are_refused(tmp_path, slide):
     width, height = slide  # Beamer's 4:3, 16:10 and 16:9, and Touying's default.
     file = tmp_path / "a.pdf"
-    file.write_bytes(make_pdf("Cover", Page(text("Note"), f"/MediaBox [0 0 {width} {2 * height}]")))
+    file.write_bytes(make_pdf("Cover", *[Page(text("Note"), f"/MediaBox [0 0 {width} {2 * height}]")] * 2))
 
     with pytest.raises(ConversionError, match="page 2 is as high as two slides"):
         pdf_rendering.count_pages(str(file))
+
+
+def test_one_upright_photo_among_slides_is_accepted(tmp_path):
+    file = tmp_path / "a.pdf"
+    file.write_bytes(make_pdf("Slide", Page(text("Photo"), "/MediaBox [0 0 400 600]")))
+
+    assert pdf_rendering.count_pages(str(file)) == 2
 
 
 def test_upright_paper_and_upright_slides_are_accepted(tmp_path):
