@@ -281,14 +281,15 @@ def test_beside_an_lms_name_only_loose_files_that_are_not_code_lose_their_rows(n
         (["Marks.XLSX", "fall/class/kim/a.py", "fall/class/lou/a.py", "fall/roster.csv"], "kim lou"),
         ([*(f"class/{name}" for name in CLASS), "roster.csv"], "32 31"),
         (["README.md", "class/kim/a.py", "class/lou/a.py", "class/ned/README.md", "roster.csv"], "kim lou ned"),
-        (["class/kim/a.py", "class/lou/a.py", "readme"], "kim lou"),
+        (["class/kim/a.py", "class/lou/a.py", "grades.ods", "LICENSE", "rubric.pdf"], "kim lou"),
+        (["README.md", "kim/a.py", "kim/essay.pdf"], "README.md kim"),
         (["kim/a.py", "lou.md"], "kim lou.md"),
         (["kim/a.py", "lou/data.csv"], "kim lou"),
         (["kim/a.py", "lou.xlsx", "ned/a.py"], "kim lou.xlsx ned"),
         (["Kim_7_assignsubmission_file/a.py", "Lou_8_assignsubmission_file_a.csv"], "7 8"),
     ],
 )
-def test_a_roster_or_readme_beside_the_classs_folder_is_ignored_but_a_students_file_is_not(names, ids):
+def test_a_loose_file_beside_the_classs_folder_is_ignored_but_a_students_file_is_not(names, ids):
     assert list_ids(names) == ids.split()
 
 
@@ -410,12 +411,12 @@ def test_a_bad_zip_beside_a_students_python_file_is_one_of_the_other_files():
 
 
 def test_a_bad_zip_keeps_its_row_when_the_python_file_is_in_another_folder():
-    files = {"hw/ada/src/checkout.py": CODE, "hw/ada/old.zip": "PK", "hw/bola/work.zip": "PK", "rubric.pdf": ""}
+    files = {"hw/ada/src/checkout.py": CODE, "hw/ada/old.zip": "PK", "hw/bola/work.zip": "PK", "solution.py": CODE}
 
     assert read_zip(make_zip(files)) == {
         "hw/ada/src/checkout.py": CODE,
         "hw/bola/work.zip": "the zip is damaged",
-        "rubric.pdf": SKIPPED,
+        "solution.py": CODE,
     }
 
 

@@ -1,12 +1,11 @@
 """Decide what gets a row: every Python file, and every student who handed in none.
 
 Each file, folder or zip at the top of the download is one student's. A folder or a zip that holds everything else
-doesn't count as the top, even with a roster or a README beside it. An LMS names each item after its student, so its
-names count at any depth.
+doesn't count as the top, even with other files, such as a roster, beside it. An LMS names each item after its student,
+so its names count at any depth.
 """
 
 import posixpath
-import re
 from collections import defaultdict
 from collections.abc import Container, Iterator, Sequence
 from dataclasses import dataclass, field
@@ -14,8 +13,6 @@ from pathlib import PurePosixPath
 
 from webapp.homework.entries import Entry, UnreadableFile, is_zip, leave_out_tools, unpack
 from webapp.homework.lms_names import MOODLE, NamedItem, Parts, Student, find_named_items, list_stray_files
-
-GRADERS_FILE = re.compile(r".*\.(csv|xlsx)|readme(\.\w+)?", re.IGNORECASE)
 
 
 @dataclass(frozen=True)
@@ -121,11 +118,16 @@ def _is_a_class(items: Sequence[NamedItem]) -> bool:
 
 
 def _list_graders_files(entries: Sequence[Entry], named: Container[Parts]) -> list[Parts]:
-    """Return the spreadsheets and READMEs that no LMS named, beside a folder or a zip which holds everything else."""
-    files = (entry.parts for entry in entries if entry.open and entry.source is None and entry.parts not in named)
-    candidates = [parts for parts in files if GRADERS_FILE.fullmatch(parts[-1])]
-    depth = len(list(_list_wrappers(entries, ignored=set(candidates))))
-    return [parts for parts in candidates if len(parts) <= depth]
+    """Return the files that can't be work and that no LMS named, beside a folder or a zip which holds everything else.
+
+    A folder with only one piece of work is a student's, so a file beside that is another student's.
+    """
+    work = {entry.parts for entry in entries if entry.source is not None or entry.problem}
+    if len(work) < 2:
+        return []
+    others = [entry.parts for entry in entries if entry.open and entry.parts not in work and entry.parts not in named]
+    depth = len(list(_list_wrappers(entries, ignored=set(others))))
+    return [parts for parts in others if len(parts) <= depth]
 
 
 def _list_wrappers(entries: Sequence[Entry], ignored: Container[Parts] = ()) -> Iterator[Parts]:
