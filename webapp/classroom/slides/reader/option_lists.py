@@ -1,6 +1,6 @@
 """Which lines of the list below a question explain it, and so are no part of its options.
 
-An option is a bullet and the lines that it wraps onto, so a paragraph or a bullet that is nested in it is an
+An option is a bullet and the lines that it wraps onto, so a paragraph, list or quotation that is nested in it is an
 explanation. Once two options have no blank line between them, so are the bullets below a later blank line, unless that
 line only sets off an option's paragraph. Lines are options anyway if the question would lose an "[x]" without them, or
 have only one option.
@@ -16,6 +16,7 @@ from webapp.classroom.slides.plan_notes import DECORATED_NOTES
 
 PRIVATE_STARTS = ("<!--", "<aside", "<div", "???", ":::")
 COMMENT = re.compile(r"\s*+(?:<!--|%%|[-*+•]\s*+%%.*%%$)")  # The last is an option that is commented out.
+BLOCK_START = re.compile(r"\s+(?:>|1[.)]\s)")  # In Markdown, neither of these goes on with the line above it.
 NESTING = 2  # As in Markdown, one stray space doesn't nest a bullet.
 
 
@@ -40,7 +41,7 @@ class _Bullet:
     has_blank_line: bool = False
     """Whether there is one anywhere between it and the next bullet."""
     paragraph: int | None = None
-    """Where the first paragraph starts, if that comes before any nested bullet."""
+    """Where the first paragraph starts, if that comes before any other nested line."""
 
 
 def find_explanation(lines: list[Line], start: int) -> Explanation:
@@ -81,7 +82,7 @@ def _read_bullets(texts: dict[int, str]) -> list[_Bullet]:
             last.has_blank_line |= not text
             if text and not is_bullet and last.has_blank_line and not last.nested:
                 last.paragraph = index
-            if is_bullet or last.paragraph or last.nested:
+            if is_bullet or BLOCK_START.match(text) or last.paragraph or last.nested:
                 last.nested.append(index)
     return bullets
 

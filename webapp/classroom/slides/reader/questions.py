@@ -18,6 +18,7 @@ MARKERS = re.compile(r"\s*[-*+•?]\s*(?:\[[ xX]?\]\s*)?")
 NO_OPTION = "is read as an explanation, so the vote doesn't show it. If it belongs in the vote, {}"
 BELOW_OPTIONS = NO_OPTION.format("delete the blank line above it")
 NESTED_IN_OPTION = NO_OPTION.format("indent it like the first option")
+TEXT_IN_OPTION = NO_OPTION.format("put it on its option's line")
 KEPT_AS_OPTION = (
     'is shown with the options, because the question would otherwise lose an "[x]" or have only one option. '
     "To hold back an explanation, put it below the options and a blank line"
@@ -107,7 +108,7 @@ def _continue(cursor: Cursor, question: OwnQuestion, text: str) -> bool:
         cursor.report(number, KEPT_AS_OPTION)
     if index in cursor.explanation.nested:
         if index - 1 not in cursor.explanation.nested:
-            cursor.report(number, NESTED_IN_OPTION if OPTION.fullmatch(text) else BELOW_OPTIONS)
+            cursor.report(number, NESTED_IN_OPTION if OPTION.fullmatch(text) else TEXT_IN_OPTION)
         markup = plan_markup.MarkupReader([Line(number, text.strip())], cursor.dialect.is_deck).read(0)
         cursor.show(Line(number, markup.text))
     elif option := OPTION.fullmatch(text):
