@@ -283,6 +283,7 @@ def test_beside_an_lms_name_only_loose_files_that_are_not_code_lose_their_rows(n
         (["README.md", "class/kim/a.py", "class/lou/a.py", "class/ned/README.md", "roster.csv"], "kim lou ned"),
         (["class/kim/a.py", "class/lou/a.py", "grades.ods", "LICENSE", "rubric.pdf"], "kim lou"),
         (["README.md", "kim/a.py", "kim/essay.pdf"], "README.md kim"),
+        (["class/kim/a.py", "class/lou/essay.pdf", "roster.csv"], "kim lou"),
         (["kim/a.py", "lou.md"], "kim lou.md"),
         (["kim/a.py", "lou/data.csv"], "kim lou"),
         (["kim/a.py", "lou.xlsx", "ned/a.py"], "kim lou.xlsx ned"),

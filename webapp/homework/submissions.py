@@ -14,6 +14,8 @@ from pathlib import PurePosixPath
 from webapp.homework.entries import Entry, UnreadableFile, is_zip, leave_out_tools, unpack
 from webapp.homework.lms_names import MOODLE, NamedItem, Parts, Student, find_named_items, list_stray_files
 
+ROSTER_SUFFIXES = (".csv", ".xlsx")
+
 
 @dataclass(frozen=True)
 class Submission:
@@ -120,12 +122,12 @@ def _is_a_class(items: Sequence[NamedItem]) -> bool:
 def _list_graders_files(entries: Sequence[Entry], named: Container[Parts]) -> list[Parts]:
     """Return the files that can't be work and that no LMS named, beside a folder or a zip which holds everything else.
 
-    A folder with only one piece of work is a student's, so a file beside that is another student's.
+    A folder with only one piece of work may be a student's, so beside that, only a spreadsheet is the grader's.
     """
     work = {entry.parts for entry in entries if entry.source is not None or entry.problem}
-    if len(work) < 2:
-        return []
     others = [entry.parts for entry in entries if entry.open and entry.parts not in work and entry.parts not in named]
+    if len(work) < 2:
+        others = [parts for parts in others if parts[-1].lower().endswith(ROSTER_SUFFIXES)]
     depth = len(list(_list_wrappers(entries, ignored=set(others))))
     return [parts for parts in others if len(parts) <= depth]
 
