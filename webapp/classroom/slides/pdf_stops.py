@@ -6,7 +6,7 @@ from itertools import pairwise, takewhile
 from textwrap import dedent
 
 from webapp.classroom.slides.page_ranges import RANGE, PageRange, list_ranges, share_directive, starts_with_range
-from webapp.classroom.slides.plan_blocks import Block
+from webapp.classroom.slides.plan_blocks import Block, OwnQuestion
 from webapp.classroom.slides.plan_directives import Directive
 from webapp.classroom.slides.plan_lines import OPTION, Line, read_lines
 from webapp.classroom.slides.plan_syntax import HEADINGS_FORMAT, find_place_for_format, read_outline
@@ -72,17 +72,22 @@ def read(text: str, ranges: Sequence[PageRange], page_count: int) -> tuple[list[
             lines[block.directive_line_number - 1] = ""
         own[0].above = join(lines[start + 1 : pages.line_number - 1])  # The first line only started the slide.
         block_end = min(end, next((index for index in block_starts if index >= pages.line_number), end))
-        texts = (line.number - 1 for line in block.screen if line.number > pages.line_number and line.text.strip())
-        split = min(block_end, next(texts, end))
-        # Text below a range is a slide of its own, and must stay one wherever it goes.
-        separator = ["---", str(shared or "")] if split < block_end else []
-        comment = RANGE.sub("", lines[pages.line_number - 1], count=1)
-        own[-1].below = join([comment, *lines[pages.line_number : split]])
+        split = min(block_end, find_text_below(block.screen, block.questions, parsed_lines, pages.line_number, end))
         question = find_question(block, parsed_lines, pages.line_number + 1, split + 1)
         first, stop = (question.start - 1, question.stop - 1) if question else (split, split)
-        own[-1].question = join(lines[first:stop])
-        own[-1].notes = join([comment, *lines[pages.line_number : first]], lines[stop:split])
-        own[-1].after = join([*separator, *lines[split:end]])
+        asked = lines[first:stop]
+        if explanations := copy_explanations(block.screen, lines, question):
+            # They start the next slide, so they move below the options, where a separator can go above them.
+            shown = {line.number for line in block.screen}
+            asked = [lines[number - 1] for number in question if number not in shown and lines[number - 1].strip()]
+            split = stop
+        # Text below a range is a slide of its own, and must stay one wherever it goes.
+        separator = ["---", str(shared or "")] if explanations or split < block_end else []
+        before = [RANGE.sub("", lines[pages.line_number - 1], count=1), *lines[pages.line_number : first]]
+        own[-1].below = join([*before, *asked, *lines[stop:split]])
+        own[-1].question = join(asked)
+        own[-1].notes = join(before, lines[stop:split])
+        own[-1].after = join([*separator, *explanations, *lines[split:end]])
         own[-1].needs_check = pages.needs_check
         stops += own
     head = lines[: starts[0]]
@@ -127,6 +132,23 @@ def find_question(block: Block, lines: list[Line], start: int, end: int) -> rang
     below = (line for line in lines[first:] if first < line.number < end)
     options = takewhile(lambda line: OPTION.fullmatch(line.text) or not line.text[:1].strip(), below)
     return range(first, max((line.number for line in options), default=first) + 1)
+
+
+def find_text_below(screen: list[Line], questions: list[OwnQuestion], lines: list[Line], number: int, end: int) -> int:
+    """Return the index of the screen's first text below a line number that isn't nested in an option, or `end`."""
+    explanations = [find_explanation(lines, question.line_number) for question in questions]
+    nested = {index for each in explanations for index in each.nested - each.below}
+    indexes = (line.number - 1 for line in screen if line.number > number and line.text.strip())
+    return next((index for index in indexes if index not in nested), end)
+
+
+def copy_explanations(screen: list[Line], texts: list[str], question: range) -> list[str]:
+    """Return any lines that are nested in a question's options, unindented, and followed by a blank line.
+
+    `texts` are all of the plan's lines.
+    """
+    nested = join([texts[line.number - 1].strip() if line.text else "" for line in screen if line.number in question])
+    return [*nested, ""] if nested else []
 
 
 def join(*paragraphs: list[str]) -> list[str]:

@@ -64,6 +64,19 @@ def test_button_rewrites_the_ranges(before, button, arguments, after):
     assert press(write(*before), getattr(page_edits, button), *arguments) == write(*after)
 
 
+@pytest.mark.parametrize("below", ["", "\n\nText\n\nNote: N"])
+@pytest.mark.parametrize("explanation", ["\n  - Why", "\n  > Why", "\n\n  Why\n"])
+def test_a_pages_question_keeps_its_options_and_their_explanations(explanation, below):
+    text = write(f"1-2\n\n? Why?\n- A\n- [x] B{explanation}\n- C{explanation}\n- D{below}", "3-8")
+    contents = Draft(text, PDFS).contents
+
+    assert Draft(press(text, replace_with_itself, 0), PDFS).contents == contents
+    assert Draft(press(text, page_edits.leave_out, 1), PDFS).contents == contents[:1] + contents[2:]
+    page, explained = Draft(press(text, page_edits.move, 2, 8), PDFS).slides[-2:]
+    assert (page.number, page.questions[0].options) == (8, ["A", "[x] B", "C", "D"])
+    assert explained.html == Draft(text, PDFS).slides[3].html
+
+
 @pytest.mark.parametrize("start", ["marp: true\n---\n# T", "title: T\n---"])
 def test_deck_without_separators_keeps_the_slides_that_its_headings_start(start):
     text = f"---\n{start}\n\n![](a.pdf#page=1-3)\n\n## Vote\n{QUESTION}\n\n## More\nText\n\n![](a.pdf#page=4-8)\n"
