@@ -140,6 +140,8 @@ def test_a_pdfs_pages_and_the_slides_between_them_get_no_pause():
         ("- A\n\n  LATER\n\n- B\n\n  LATER\n\n- [x] C", "A, B, *C", questions.TEXT_IN_OPTION),
         ("- [x] A\n\n  LATER\n  LATER\n\n- B", "*A, B", questions.TEXT_IN_OPTION),
         ("- A\n  > LATER\n- [x] B\n  1. LATER\n  2. LATER", "A, *B", questions.TEXT_IN_OPTION),
+        ("- A\n  >= 1\n- [x] B", "A >= 1, *B", None),
+        ("- A\n- [x]\n\n  B", "A, *B", questions.KEPT_AS_OPTION),
         ("- After\n  1.5 s\n- [x] In\n  2020. Yes", "After 1.5 s, *In 2020. Yes", None),
         ("- A\n  a\n\n  LATER\n- [x] B\n  b", "A a, *B b", questions.TEXT_IN_OPTION),
         ("- A\n- B\n\n  LATER\n\n- [x] C", "A, B, *C", questions.TEXT_IN_OPTION),
@@ -162,6 +164,10 @@ def test_an_explanation_in_the_list_is_no_option_unless_the_question_needs_it(op
     assert "LATER" not in item.html
     assert item.whole_html.count("LATER") == options.count("LATER")
     assert set(listed(text).values()) - {SKIPPED} == {message} - {None}
+
+
+def test_the_quotations_below_two_options_stay_apart():
+    assert steps(f"{PLAN}? Who?\n- A\n  > No\n- [x] B\n  > Yes")[-1].count("<blockquote>") == 2
 
 
 def test_nested_bullets_wait_even_if_a_blank_line_is_above_the_right_option():

@@ -2,8 +2,8 @@
 
 An option is a bullet and the lines that it wraps onto, so a paragraph, list or quotation that is nested in it is an
 explanation. Once two options have no blank line between them, so are the bullets below a later blank line, unless that
-line only sets off an option's paragraph. Lines are options anyway if the question would lose an "[x]" without them, or
-have only one option.
+line only sets off an option's paragraph. Lines are options anyway if, without them, the question would lose an "[x]",
+or have an empty option or only one.
 """
 
 import re
@@ -16,7 +16,8 @@ from webapp.classroom.slides.plan_notes import DECORATED_NOTES
 
 PRIVATE_STARTS = ("<!--", "<aside", "<div", "???", ":::")
 COMMENT = re.compile(r"\s*+(?:<!--|%%|[-*+•]\s*+%%.*%%$)")  # The last is an option that is commented out.
-BLOCK_START = re.compile(r"\s+(?:>|1[.)]\s)")  # In Markdown, neither of these goes on with the line above it.
+BLOCK_START = re.compile(r"\s+(?:>|1[.)])\s")  # In Markdown, neither of these goes on with the line above it.
+MARKERS = re.compile(r"\s*[-*+•?]\s*(?:\[[ xX]?\]\s*)?")
 NESTING = 2  # As in Markdown, one stray space doesn't nest a bullet.
 
 
@@ -55,7 +56,9 @@ def find_explanation(lines: list[Line], start: int) -> Explanation:
         if any(plan_leaks.has_mark(texts[index]) for index in found.below):
             options, found = bullets, Explanation(kept=rest[0].start)
     found.nested = {index for option in options for index in option.nested}
-    if found.nested and (len(options) < 2 or any(plan_leaks.has_mark(texts[index]) for index in found.nested)):
+    has_mark = any(plan_leaks.has_mark(texts[index]) for index in found.nested)
+    has_empty_option = any(option.nested and MARKERS.fullmatch(texts[option.start]) for option in options)
+    if found.nested and (has_mark or has_empty_option or len(options) < 2):
         return Explanation(kept=min(found.nested))
     if options and options[-1].paragraph:  # No option follows it, so it's ordinary text below the question.
         found.below = {index for index in texts if index >= options[-1].paragraph}

@@ -1,12 +1,11 @@
 """The instructor's own question, and its list of options."""
 
-import re
-
 from webapp.classroom.slides import plan_leaks, plan_markup
 from webapp.classroom.slides.plan_blocks import OwnQuestion
 from webapp.classroom.slides.plan_lines import OPTION, Line, without_code
 from webapp.classroom.slides.reader import option_lists
 from webapp.classroom.slides.reader.cursor import Cursor, Notes
+from webapp.classroom.slides.reader.option_lists import MARKERS
 
 MISPLACED_COMMENT = 'has a comment that would be shown. Put all of it, from "<!--" to "-->", on a line of its own'
 PAUSE_IN_QUESTION = "has a pause inside a question, so the rest of the line is left out. Move that below the options"
@@ -14,13 +13,12 @@ DETAILS_IN_OPTION = (
     "has <details> in an option, where the class would read it during the vote. Move it below the options, "
     "without indenting it. If it's only the tag's name, put it in backticks"
 )
-MARKERS = re.compile(r"\s*[-*+•?]\s*(?:\[[ xX]?\]\s*)?")
 NO_OPTION = "is read as an explanation, so the vote doesn't show it. If it belongs in the vote, {}"
 BELOW_OPTIONS = NO_OPTION.format("delete the blank line above it")
 NESTED_IN_OPTION = NO_OPTION.format("indent it like the first option")
 TEXT_IN_OPTION = NO_OPTION.format("put it on its option's line")
 KEPT_AS_OPTION = (
-    'is shown with the options, because the question would otherwise lose an "[x]" or have only one option. '
+    'is shown with the options, because the question would otherwise lose an "[x]" or an option. '
     "To hold back an explanation, put it below the options and a blank line"
 )
 
@@ -108,7 +106,10 @@ def _continue(cursor: Cursor, question: OwnQuestion, text: str) -> bool:
         cursor.report(number, KEPT_AS_OPTION)
     if index in cursor.explanation.nested:
         if index - 1 not in cursor.explanation.nested:
-            cursor.report(number, NESTED_IN_OPTION if OPTION.fullmatch(text) else TEXT_IN_OPTION)
+            is_bullet = OPTION.fullmatch(text)
+            cursor.report(number, NESTED_IN_OPTION if is_bullet else TEXT_IN_OPTION)
+            if not is_bullet:
+                cursor.show(Line(number, ""))  # It mustn't run into the previous option's explanation.
         markup = plan_markup.MarkupReader([Line(number, text.strip())], cursor.dialect.is_deck).read(0)
         cursor.show(Line(number, markup.text))
     elif option := OPTION.fullmatch(text):
