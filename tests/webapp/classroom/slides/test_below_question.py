@@ -140,6 +140,7 @@ def test_a_pdfs_pages_and_the_slides_between_them_get_no_pause():
         ("- A\n\n  LATER\n\n- B\n\n  LATER\n\n- [x] C", "A, B, *C", questions.TEXT_IN_OPTION),
         ("- [x] A\n\n  LATER\n  LATER\n\n- B", "*A, B", questions.TEXT_IN_OPTION),
         ("- A\n  > LATER\n- [x] B\n  1. LATER\n  2. LATER", "A, *B", questions.TEXT_IN_OPTION),
+        ("- A\n  >LATER\n- [x] B", "A, *B", questions.TEXT_IN_OPTION),
         ("- A\n  >= 1\n- [x] B", "A >= 1, *B", None),
         ("- A\n- [x]\n\n  B", "A, *B", questions.KEPT_AS_OPTION),
         ("- After\n  1.5 s\n- [x] In\n  2020. Yes", "After 1.5 s, *In 2020. Yes", None),

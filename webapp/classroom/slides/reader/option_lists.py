@@ -16,7 +16,7 @@ from webapp.classroom.slides.plan_notes import DECORATED_NOTES
 
 PRIVATE_STARTS = ("<!--", "<aside", "<div", "???", ":::")
 COMMENT = re.compile(r"\s*+(?:<!--|%%|[-*+•]\s*+%%.*%%$)")  # The last is an option that is commented out.
-BLOCK_START = re.compile(r"\s+(?:>|1[.)])\s")  # In Markdown, neither of these goes on with the line above it.
+BLOCK_START = re.compile(r"\s+(?:>(?!=)|1[.)]\s)")  # In Markdown, neither of these goes on with the line above it.
 MARKERS = re.compile(r"\s*[-*+•?]\s*(?:\[[ xX]?\]\s*)?")
 NESTING = 2  # As in Markdown, one stray space doesn't nest a bullet.
 
