@@ -190,7 +190,8 @@ def _take_stock(text: str) -> Counter[tuple[str, str]]:
     stock = Counter[tuple[str, str]]()
     for block in (opening, *blocks):
         screen = " ".join([block.heading, *(line.text for line in block.screen if not read_range(line))])
-        stock.update(("opening" if block is opening else "slide", word) for word in screen.split())
+        words = (word for word in screen.split() if word.strip("#"))  # A heading that starts a slide loses its marks.
+        stock.update(("opening" if block is opening else "slide", word) for word in words)
         stock.update(("note", word) for word in re.findall(r"\w+", block.notes_text))
         stock.update(("question", "\n".join([each.prompt, *each.options])) for each in block.questions)
         stock.update(("directive", name) for name in (block.directive.url, block.directive.question) if name)

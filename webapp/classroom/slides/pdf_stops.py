@@ -6,7 +6,7 @@ from itertools import pairwise, takewhile
 from textwrap import dedent
 
 from webapp.classroom.slides.page_ranges import RANGE, PageRange, list_ranges, share_directive, starts_with_range
-from webapp.classroom.slides.plan_blocks import Block, OwnQuestion
+from webapp.classroom.slides.plan_blocks import Block
 from webapp.classroom.slides.plan_directives import Directive
 from webapp.classroom.slides.plan_lines import OPTION, Line, read_lines
 from webapp.classroom.slides.plan_syntax import HEADINGS_FORMAT, find_place_for_format, read_outline
@@ -72,13 +72,15 @@ def read(text: str, ranges: Sequence[PageRange], page_count: int) -> tuple[list[
             lines[block.directive_line_number - 1] = ""
         own[0].above = join(lines[start + 1 : pages.line_number - 1])  # The first line only started the slide.
         block_end = min(end, next((index for index in block_starts if index >= pages.line_number), end))
-        split = min(block_end, find_text_below(block.screen, block.questions, parsed_lines, pages.line_number, end))
+        split = min(block_end, _find_text_below(block, parsed_lines, pages.line_number, default=end))
         question = find_question(block, parsed_lines, pages.line_number + 1, split + 1)
         first, stop = (question.start - 1, question.stop - 1) if question else (split, split)
         asked = lines[first:stop]
-        if explanations := copy_explanations(block.screen, lines, question):
-            # They start the next slide, so they move below the options, where a separator can go above them.
-            shown = {line.number for line in block.screen}
+        nested = [line for line in block.screen if line.number in question]
+        explanations = join([lines[line.number - 1].strip() if line.text else "" for line in nested])
+        if explanations:  # They start the next slide, so they move below the options, where it can have a separator.
+            shown = {line.number for line in nested}
+            explanations.append("")
             asked = [lines[number - 1] for number in question if number not in shown and lines[number - 1].strip()]
             split = stop
         # Text below a range is a slide of its own, and must stay one wherever it goes.
@@ -134,23 +136,6 @@ def find_question(block: Block, lines: list[Line], start: int, end: int) -> rang
     return range(first, max((line.number for line in options), default=first) + 1)
 
 
-def find_text_below(screen: list[Line], questions: list[OwnQuestion], lines: list[Line], number: int, end: int) -> int:
-    """Return the index of the screen's first text below a line number that isn't nested in an option, or `end`."""
-    explanations = [find_explanation(lines, question.line_number) for question in questions]
-    nested = {index for each in explanations for index in each.nested - each.below}
-    indexes = (line.number - 1 for line in screen if line.number > number and line.text.strip())
-    return next((index for index in indexes if index not in nested), end)
-
-
-def copy_explanations(screen: list[Line], texts: list[str], question: range) -> list[str]:
-    """Return any lines that are nested in a question's options, unindented, and followed by a blank line.
-
-    `texts` are all of the plan's lines.
-    """
-    nested = join([texts[line.number - 1].strip() if line.text else "" for line in screen if line.number in question])
-    return [*nested, ""] if nested else []
-
-
 def join(*paragraphs: list[str]) -> list[str]:
     """Return the lines of some paragraphs, with one blank line between them and none around them."""
     lines: list[str] = []
@@ -158,6 +143,14 @@ def join(*paragraphs: list[str]) -> list[str]:
         if filled := [index for index, line in enumerate(paragraph) if line.strip()]:
             lines += ["", *paragraph[filled[0] : filled[-1] + 1]]
     return lines[1:]
+
+
+def _find_text_below(block: Block, lines: list[Line], number: int, default: int) -> int:
+    """Return the index of the screen's first text below a line number that isn't nested in an option."""
+    explanations = [find_explanation(lines, question.line_number) for question in block.questions]
+    nested = {index for each in explanations for index in each.nested - each.below}
+    indexes = (line.number - 1 for line in block.screen if line.number > number and line.text.strip())
+    return next((index for index in indexes if index not in nested), default)
 
 
 def _find_slide_start(block: Block, pages: PageRange) -> int:

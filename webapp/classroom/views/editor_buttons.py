@@ -1,5 +1,6 @@
 """The edits that the editor's script asks for. Nothing here saves a plan."""
 
+from functools import partial
 from typing import Any
 
 from flask import Blueprint, render_template, request
@@ -50,7 +51,7 @@ def _find_arrangement(draft: Draft) -> Edit:
     arrangement = read_choice("arrange", ARRANGEMENTS)
     index = read_integer("after", high=len(draft.slides) - 1)
     if arrangement == "delete":
-        return deletions.delete(draft, index)
+        return page_edits.try_with_separators(deletions.delete, draft, index)
     if arrangement == "leave-out":
         return page_edits.leave_out(draft, index)
     arrange = page_edits.move if arrangement == "move" else page_edits.put_back
@@ -72,6 +73,10 @@ def _find_edit(draft: Draft) -> Edit:
         return image_edits.add_image(draft, offset, name, path)
     at_cursor = draft.find_slide(draft.find_line(offset))
     index = read_integer("after", high=len(draft.slides) - 1, default=str(at_cursor))
+    return page_edits.try_with_separators(partial(_add_at_slide, addition, run), draft, index)
+
+
+def _add_at_slide(addition: str, run: str, draft: Draft, index: int) -> Edit:
     if addition == "page-question":
         return slide_edits.add_page_question(draft, index)
     if addition == "note":

@@ -9,7 +9,7 @@ from webapp.classroom.library.editing.slide_edits import Change, Draft, Edit, Ed
 from webapp.classroom.library.editing.undoable_edits import UNSAFE, rewrite
 from webapp.classroom.slides.dialects import DECK_MARKER, PLAN_MARKER
 from webapp.classroom.slides.page_ranges import PageBlock, share_directive
-from webapp.classroom.slides.pdf_stops import copy_explanations, find_question, find_text_below
+from webapp.classroom.slides.pdf_stops import find_question
 from webapp.classroom.slides.plan_blocks import Block
 from webapp.classroom.slides.plan_lines import read_lines
 from webapp.classroom.slides.plan_syntax import DEFINITION, find_place_for_format
@@ -111,11 +111,6 @@ def _keep_definitions(draft: Draft, index: int, cut: Change) -> Change:
 
 
 def _cut_question(draft: Draft, index: int) -> Change:
-    """Return the cut of a page's question. What is nested in its options is on the next slide, and stays there."""
     page = draft.slides[index]
-    following = [line for slide in draft.slides[index + 1 : index + 2] for line in slide.screen]
-    parsed = read_lines(draft.text)
-    start = page.questions[-1].line_number
-    end = find_text_below(following, page.questions, parsed, start, len(draft.lines))
-    lines = find_question(page, parsed, start, end + 1)
-    return draft.replace_lines(lines[0], lines[-1], "\n".join(copy_explanations(following, draft.lines, lines)))
+    lines = find_question(page, read_lines(draft.text), page.line_number, draft.find_last_line(index) + 1)
+    return draft.replace_lines(lines[0], lines[-1], "")

@@ -3,10 +3,11 @@
 As in `slide_edits`, the result is read again, and is used only if it has exactly the slides that were intended.
 """
 
+from collections.abc import Callable
 from dataclasses import replace
 
 from webapp.classroom.library.editing.slide_edits import Draft, Edit, EditError
-from webapp.classroom.library.editing.undoable_edits import UNSAFE, require_slides, rewrite
+from webapp.classroom.library.editing.undoable_edits import UNDO, UNSAFE, require_slides, rewrite
 from webapp.classroom.limits import MAX_SLIDES
 from webapp.classroom.slides import pdf_stops
 from webapp.classroom.slides.page_ranges import PageBlock, PageRange
@@ -117,6 +118,27 @@ def move(draft: Draft, index: int, number: int) -> Edit:
     if expected[moved]:
         text = _move_slides(Draft(text, draft.pdfs), expected, moved, target)
     return rewrite(draft, text, expected, f"Moved {'to' if index in pdf.stops else 'after'} page {number}.")
+
+
+def try_with_separators(button: Callable[[Draft, int], Edit], draft: Draft, index: int) -> Edit:
+    """Return a button's edit for the slide at `index`. If it's refused, first give each slide lines of its own.
+
+    The explanations in a page's options are on the next slide, so those two slides' lines are mixed.
+    """
+    try:
+        return button(draft, index)
+    except EditError as refusal:
+        try:
+            separated = Draft(_Pdf(draft, index).write(), draft.pdfs)
+            require_slides(separated, draft.slides)
+            edit = button(separated, index)
+        except EditError:
+            raise refusal from None
+    (change,) = edit.changes
+    result = separated.after(change)
+    whole = rewrite(draft, result.text, result.slides, edit.offer.message if edit.offer else "")
+    has_undo = edit.offer and edit.offer.label == UNDO  # It must also take the separators out again.
+    return whole if has_undo else replace(edit, changes=whole.changes)
 
 
 def _has_own(page: Block) -> bool:

@@ -4,6 +4,7 @@ from webapp.classroom.library.editing.slide_edits import Change, Content, Draft,
 from webapp.classroom.slides.plan_blocks import Block
 
 CONTEXT_CHARACTERS = 20  # Undo is offered only while a change's text is intact, so even a deletion needs some text.
+UNDO = "Undo"
 UNSAFE = "That would also change another slide. Fix any mistakes that the preview lists, or edit the text instead"
 
 
@@ -25,7 +26,7 @@ def rewrite(draft: Draft, text: str, expected: list[Block], message: str) -> Edi
     tail = max(_count_shared(old[start:][::-1], text[start:][::-1]) - CONTEXT_CHARACTERS, 0)
     change = Change(start, len(old) - tail, text[start : len(text) - tail])
     undo = Change(start, len(text) - tail, old[start : len(old) - tail])
-    return Edit((change,), offer=Offer(message, "Undo", undo))
+    return Edit((change,), offer=Offer(message, UNDO, undo))
 
 
 def _count_shared(first: str, second: str) -> int:

@@ -52,7 +52,6 @@ def test_deleting_an_added_slide_keeps_all_the_text_that_was_there(name):
         ([f"1-2\n\n{QUESTION}\n  wraps\n- C\n  Note: N", "3-8"], 2, ["1-2\n\n  Note: N", "3-8"]),
         ([f"1-2\n\n{QUESTION}\n\nText below"], 2, ["1-2\n\nText below"]),
         ([f"1-2\n\n{QUESTION}\n\n- Text below"], 2, ["1-2\n\n- Text below"]),
-        (["1-2\n\n? Why?\n- A\n  > No\n- [x] B\n\nText below"], 2, ["1-2\n\n> No\n\nText below"]),
         ([timed("4 min quiz/any", 1), "2-8"], 1, [timed("4 min", 1), "2-8"]),
     ],
 )

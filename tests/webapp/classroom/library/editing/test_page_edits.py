@@ -1,11 +1,12 @@
 import random
 import re
 from collections import Counter
+from functools import partial
 from textwrap import indent
 
 import pytest
 
-from webapp.classroom.library.editing import page_edits, slide_edits
+from webapp.classroom.library.editing import deletions, page_edits, slide_edits
 from webapp.classroom.library.editing.slide_edits import Draft, EditError
 from webapp.classroom.plans import lesson_plans
 from webapp.classroom.slides.page_ranges import Page, PageBlock, list_ranges
@@ -75,6 +76,27 @@ def test_a_pages_question_keeps_its_options_and_their_explanations(explanation, 
     page, explained = Draft(press(text, page_edits.move, 2, 8), PDFS).slides[-2:]
     assert (page.number, page.questions[0].options) == (8, ["A", "[x] B", "C", "D"])
     assert explained.html == Draft(text, PDFS).slides[3].html
+
+
+def test_notes_and_delete_work_on_a_page_with_explained_options():
+    text = write("1-2\n\n? Why?\n- A\n  - No\n- [x] B\n  - Yes", "3-8")
+    opening, first, page, explained, *rest = Draft(text, PDFS).contents
+
+    def after(button, index):
+        return Draft(press(text, partial(page_edits.try_with_separators, button), index), PDFS).contents
+
+    noted = page._replace(notes=slide_edits.NOTE_PLACEHOLDER.split())
+    assert after(slide_edits.add_note, 2) == [opening, first, noted, explained, *rest]
+    assert after(deletions.delete, 2) == [opening, first, page._replace(questions=[]), explained, *rest]
+    assert after(deletions.delete, 3) == [opening, first, page, *rest]
+    with pytest.raises(EditError, match="Page 1 has no question"):
+        after(deletions.delete, 1)
+
+
+def test_replace_keeps_a_small_heading_that_starts_the_text_below_a_range():
+    text = write(f"1-2\n\n{QUESTION}\n\n### Why\nText", "3-8")
+
+    assert "### Why\nText" in press(text, replace_with_itself, 0)
 
 
 @pytest.mark.parametrize("start", ["marp: true\n---\n# T", "title: T\n---"])
