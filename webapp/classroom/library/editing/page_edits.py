@@ -129,16 +129,32 @@ def try_with_separators(button: Callable[[Draft, int], Edit], draft: Draft, inde
         return button(draft, index)
     except EditError as refusal:
         try:
-            separated = Draft(_Pdf(draft, index).write(), draft.pdfs)
-            require_slides(separated, draft.slides)
+            separated = _separate(draft, index)
             edit = button(separated, index)
         except EditError:
             raise refusal from None
     (change,) = edit.changes
     result = separated.after(change)
     whole = rewrite(draft, result.text, result.slides, edit.offer.message if edit.offer else "")
-    has_undo = edit.offer and edit.offer.label == UNDO  # It must also take the separators out again.
-    return whole if has_undo else replace(edit, changes=whole.changes)
+    if edit.offer and edit.offer.label == UNDO:  # It must also take the separators out again.
+        return whole
+    (wider,) = whole.changes
+    cursor = change.start + len(change.text) - len(change.rest)
+    return replace(edit, changes=(replace(wider, rest=wider.text[cursor - wider.start :]),))
+
+
+def _separate(draft: Draft, index: int) -> Draft:
+    """Return a draft with the same slides, in which the nearest range from `index` up has been written again."""
+    pages = next((slide.pages for slide in draft.slides[index::-1] if isinstance(slide, PageBlock)), None)
+    if not pages:
+        raise EditError(UNSAFE)
+    try:
+        head, stops, tail = pdf_stops.read(draft.text, [pages], len(draft.pdfs[pages.source]))
+    except pdf_stops.RangeError as error:
+        raise EditError(str(error)) from None
+    separated = Draft(pdf_stops.write(head, stops, tail, pages.source), draft.pdfs)
+    require_slides(separated, draft.slides)
+    return separated
 
 
 def _has_own(page: Block) -> bool:

@@ -93,6 +93,25 @@ def test_notes_and_delete_work_on_a_page_with_explained_options():
         after(deletions.delete, 1)
 
 
+def test_an_addition_to_a_page_with_explained_options_changes_no_other_page_and_takes_the_cursor():
+    question = "? Why?\n- A\n  - No\n- [x] B"
+    text = write(f"1\n\n{question}", f"2\n\n{question}", f"3-8\n\n{question}")
+    add = partial(slide_edits.add_slide, slide=slide_edits.NewSlide("## New"))
+
+    (change,) = page_edits.try_with_separators(add, Draft(text, PDFS), 3).changes
+
+    assert change.apply(text).count(question) == 2
+    assert change.text.removesuffix(change.rest).rstrip().endswith("## New")
+
+
+def test_deleting_a_pages_question_turns_no_explanation_into_code():
+    text = write(f"1-8\n\n{QUESTION}\n    - **Yes**")
+
+    deleted = press(text, partial(page_edits.try_with_separators, deletions.delete), 8)
+
+    assert Draft(deleted, PDFS).slides[-1].html == Draft(text, PDFS).slides[-1].html
+
+
 def test_replace_keeps_a_small_heading_that_starts_the_text_below_a_range():
     text = write(f"1-2\n\n{QUESTION}\n\n### Why\nText", "3-8")
 
