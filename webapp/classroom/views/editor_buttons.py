@@ -6,7 +6,7 @@ from typing import Any
 from flask import Blueprint, render_template, request
 
 from webapp.classroom.library import plan_library
-from webapp.classroom.library.editing import deletions, image_edits, page_edits, run_edits, slide_edits
+from webapp.classroom.library.editing import deletions, explained_pages, image_edits, page_edits, run_edits, slide_edits
 from webapp.classroom.library.editing.slide_edits import Change, Draft, Edit, EditError
 from webapp.classroom.library.images import pdf_lookup
 from webapp.classroom.limits import MAX_SLIDES
@@ -51,7 +51,7 @@ def _find_arrangement(draft: Draft) -> Edit:
     arrangement = read_choice("arrange", ARRANGEMENTS)
     index = read_integer("after", high=len(draft.slides) - 1)
     if arrangement == "delete":
-        return page_edits.try_with_separators(deletions.delete, draft, index)
+        return explained_pages.press(deletions.delete, draft, index)
     if arrangement == "leave-out":
         return page_edits.leave_out(draft, index)
     arrange = page_edits.move if arrangement == "move" else page_edits.put_back
@@ -73,7 +73,7 @@ def _find_edit(draft: Draft) -> Edit:
         return image_edits.add_image(draft, offset, name, path)
     at_cursor = draft.find_slide(draft.find_line(offset))
     index = read_integer("after", high=len(draft.slides) - 1, default=str(at_cursor))
-    return page_edits.try_with_separators(partial(_add_at_slide, addition, run), draft, index)
+    return explained_pages.press(partial(_add_at_slide, addition, run), draft, index)
 
 
 def _add_at_slide(addition: str, run: str, draft: Draft, index: int) -> Edit:

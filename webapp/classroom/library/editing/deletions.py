@@ -14,7 +14,6 @@ from webapp.classroom.slides.plan_blocks import Block
 from webapp.classroom.slides.plan_lines import read_lines
 from webapp.classroom.slides.plan_syntax import DEFINITION, find_place_for_format
 from webapp.classroom.slides.reader.comments import COMMENTED_OUT_SLIDE
-from webapp.classroom.slides.reader.option_lists import find_explanation
 
 
 def delete(draft: Draft, index: int) -> Edit:
@@ -113,9 +112,5 @@ def _keep_definitions(draft: Draft, index: int, cut: Change) -> Change:
 
 def _cut_question(draft: Draft, index: int) -> Change:
     page = draft.slides[index]
-    parsed = read_lines(draft.text)
-    explanation = find_explanation(parsed, page.questions[-1].line_number)
-    if explanation.nested - explanation.below:  # Without their options, those indented lines could be read as code.
-        raise EditError(UNSAFE)
-    lines = find_question(page, parsed, page.line_number, draft.find_last_line(index) + 1)
+    lines = find_question(page, read_lines(draft.text), page.line_number, draft.find_last_line(index) + 1)
     return draft.replace_lines(lines[0], lines[-1], "")

@@ -3,11 +3,10 @@
 As in `slide_edits`, the result is read again, and is used only if it has exactly the slides that were intended.
 """
 
-from collections.abc import Callable
 from dataclasses import replace
 
 from webapp.classroom.library.editing.slide_edits import Draft, Edit, EditError
-from webapp.classroom.library.editing.undoable_edits import UNDO, UNSAFE, require_slides, rewrite
+from webapp.classroom.library.editing.undoable_edits import UNSAFE, require_slides, rewrite
 from webapp.classroom.limits import MAX_SLIDES
 from webapp.classroom.slides import pdf_stops
 from webapp.classroom.slides.page_ranges import PageBlock, PageRange
@@ -118,43 +117,6 @@ def move(draft: Draft, index: int, number: int) -> Edit:
     if expected[moved]:
         text = _move_slides(Draft(text, draft.pdfs), expected, moved, target)
     return rewrite(draft, text, expected, f"Moved {'to' if index in pdf.stops else 'after'} page {number}.")
-
-
-def try_with_separators(button: Callable[[Draft, int], Edit], draft: Draft, index: int) -> Edit:
-    """Return a button's edit for the slide at `index`. If it's refused, first give each slide lines of its own.
-
-    The explanations in a page's options are on the next slide, so those two slides' lines are mixed.
-    """
-    try:
-        return button(draft, index)
-    except EditError as refusal:
-        try:
-            separated = _separate(draft, index)
-            edit = button(separated, index)
-        except EditError:
-            raise refusal from None
-    (change,) = edit.changes
-    result = separated.after(change)
-    whole = rewrite(draft, result.text, result.slides, edit.offer.message if edit.offer else "")
-    if edit.offer and edit.offer.label == UNDO:  # It must also take the separators out again.
-        return whole
-    (wider,) = whole.changes
-    cursor = change.start + len(change.text) - len(change.rest)
-    return replace(edit, changes=(replace(wider, rest=wider.text[cursor - wider.start :]),))
-
-
-def _separate(draft: Draft, index: int) -> Draft:
-    """Return a draft with the same slides, in which the nearest range from `index` up has been written again."""
-    pages = next((slide.pages for slide in draft.slides[index::-1] if isinstance(slide, PageBlock)), None)
-    if not pages:
-        raise EditError(UNSAFE)
-    try:
-        head, stops, tail = pdf_stops.read(draft.text, [pages], len(draft.pdfs[pages.source]))
-    except pdf_stops.RangeError as error:
-        raise EditError(str(error)) from None
-    separated = Draft(pdf_stops.write(head, stops, tail, pages.source), draft.pdfs)
-    require_slides(separated, draft.slides)
-    return separated
 
 
 def _has_own(page: Block) -> bool:

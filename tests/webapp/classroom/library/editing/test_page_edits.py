@@ -6,7 +6,7 @@ from textwrap import indent
 
 import pytest
 
-from webapp.classroom.library.editing import deletions, page_edits, slide_edits
+from webapp.classroom.library.editing import deletions, explained_pages, page_edits, slide_edits
 from webapp.classroom.library.editing.slide_edits import Draft, EditError
 from webapp.classroom.plans import lesson_plans
 from webapp.classroom.slides.page_ranges import Page, PageBlock, list_ranges
@@ -83,7 +83,7 @@ def test_notes_and_delete_work_on_a_page_with_explained_options():
     opening, first, page, explained, *rest = Draft(text, PDFS).contents
 
     def after(button, index):
-        return Draft(press(text, partial(page_edits.try_with_separators, button), index), PDFS).contents
+        return Draft(press(text, partial(explained_pages.press, button), index), PDFS).contents
 
     noted = page._replace(notes=slide_edits.NOTE_PLACEHOLDER.split())
     assert after(slide_edits.add_note, 2) == [opening, first, noted, explained, *rest]
@@ -98,18 +98,19 @@ def test_an_addition_to_a_page_with_explained_options_changes_no_other_page_and_
     text = write(f"1\n\n{question}", f"2\n\n{question}", f"3-8\n\n{question}")
     add = partial(slide_edits.add_slide, slide=slide_edits.NewSlide("## New"))
 
-    (change,) = page_edits.try_with_separators(add, Draft(text, PDFS), 3).changes
+    (change,) = explained_pages.press(add, Draft(text, PDFS), 3).changes
 
     assert change.apply(text).count(question) == 2
     assert change.text.removesuffix(change.rest).rstrip().endswith("## New")
 
 
-def test_deleting_a_pages_question_turns_no_explanation_into_code():
-    text = write(f"1-8\n\n{QUESTION}\n    - **Yes**")
+@pytest.mark.parametrize("button", [deletions.delete, slide_edits.add_note])
+def test_a_button_turns_no_explanation_into_code_even_between_two_timed_ranges(button):
+    text = write(f"{timed('4 min', '1-2')}\n\n{QUESTION}\n    - **Yes**", "![](a.pdf#page=3-8)")
 
-    deleted = press(text, partial(page_edits.try_with_separators, deletions.delete), 8)
+    edited = press(text, partial(explained_pages.press, button), 2)
 
-    assert Draft(deleted, PDFS).slides[-1].html == Draft(text, PDFS).slides[-1].html
+    assert Draft(edited, PDFS).slides[3].html == Draft(text, PDFS).slides[3].html
 
 
 def test_replace_keeps_a_small_heading_that_starts_the_text_below_a_range():
