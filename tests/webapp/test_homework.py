@@ -40,6 +40,7 @@ def check_csv(capsys, *arguments):
     return status, {row.pop("path"): row for row in rows}
 
 
+@pytest.mark.integration
 def test_a_folder_gives_one_row_for_each_file(tmp_path, capsys):
     own = version("idempotent") + "\nUNUSED = 1\n"
     write(tmp_path, {"b/队列/checkout.py": own, "=1+2.py": version("naive")})
@@ -57,6 +58,7 @@ def test_a_folder_gives_one_row_for_each_file(tmp_path, capsys):
     )
 
 
+@pytest.mark.integration
 def test_the_check_stops_after_the_rounds_that_were_set(tmp_path, capsys):
     write(tmp_path, {"ada.py": version("with_outbox"), "bola.py": version("idempotent")})
 

@@ -94,6 +94,7 @@ def test_a_typo_in_a_handler_is_not_blamed_on_the_error_that_it_caught():
     assert report.notes == []
 
 
+@pytest.mark.integration
 def test_a_correct_file_can_wrap_the_errors_of_a_service():
     report = check(charge_with(CHARGE, HIDING["wrap"]), ROUNDS[3])
 

@@ -57,6 +57,7 @@ def grade(slug, **answers):
     return form.grade(params.parse(form.Params, answers))
 
 
+@pytest.mark.integration
 @each_coding_exercise
 def test_solution_passes_edge_cases_and_random_schedules(slug):
     progress = []

@@ -484,6 +484,7 @@ def test_the_command_prints_a_mistake_without_a_traceback(lesson, start, capsys,
     assert line.startswith(f"queue-lab: lessons/{TEXT}")
 
 
+@pytest.mark.integration
 def test_the_development_server_finds_no_mistake_in_the_real_lesson(start, capsys, tmp_path):
     start(["--dev", "--database", str(tmp_path)])
 

@@ -134,6 +134,7 @@ def verdicts(path):
     return {code: scenario.try_every_crash(scenario.Params(code=code)) for code in ARRANGEMENTS[path]}
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(
     ("path", "answers", "fail_without_a_crash", "fail_with_a_crash"),
     [

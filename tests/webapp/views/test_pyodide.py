@@ -241,6 +241,7 @@ def test_asyncio_timers_work_and_a_deadlock_raises(run_jobs):
     assert "deadlock" in deadlock["summary"]
 
 
+@pytest.mark.integration
 def test_build_it_checks_and_renders_with_only_the_bundled_files(app, run_jobs, soup):
     files = json.loads(app.extensions["assets"]["py/stage.json"].body)
     job = {"source": soup("/build?round=2").textarea.text, "round": 2, "query": "step=fault&move=1"}

@@ -208,6 +208,7 @@ RUN = "## A run\n<!-- /redelivery -->"
 LEASE = "## Leases\nA lease hides a job from the other workers for a while. What happens when it expires?"
 
 
+@pytest.mark.integration
 @pytest.mark.usefixtures("clock")
 @pytest.mark.parametrize(
     ("slide", "edited"),

@@ -162,6 +162,7 @@ def test_no_browser_may_restore_old_text_next_to_the_newest_version(author):
     assert editor.select_one("#plan-form").get("autocomplete") == "off", "WebKit would restore it after Back"
 
 
+@pytest.mark.integration
 def test_the_text_comes_back_whenever_it_cannot_be_saved(author, client, monkeypatch):
     def fail(*args):
         raise DatabaseUnavailable

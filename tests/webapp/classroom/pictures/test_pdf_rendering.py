@@ -73,6 +73,7 @@ BOX = "/Rect [50 80 400 140]"
 HIGHLIGHT = f"/Subtype /Highlight {BOX} /QuadPoints [50 140 400 140 50 80 400 80]"
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(
     ("annotation", "covers"),
     [

@@ -109,6 +109,7 @@ def test_students_get_both_versions_of_a_question_and_each_has_its_own_votes(app
     assert ["Changed or deleted later" in row for row in rows if "Who acks?" in row] == [True, False]
 
 
+@pytest.mark.integration
 def test_a_kept_slide_has_its_old_pictures_in_each_part_that_was_shown(app):
     def deck(color):
         text = write(paused("Second. ![](2.png)", "Hidden.").replace("First.", "![](1.png) ![](1.png)"), NEW)

@@ -87,6 +87,7 @@ def list_words(item, pause):
     return {f"WORD{item}x{number}" for number in range(pause + 1)}
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("tool", TOOLS)
 def test_each_press_in_a_random_deck_shows_only_its_own_word(tool):
     rng, reached = random.Random(tool), Counter()

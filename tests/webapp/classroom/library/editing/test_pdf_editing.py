@@ -220,6 +220,7 @@ def test_pdf_is_not_replaced_while_a_range_goes_past_its_end(app):
     assert count_rows(app) == before
 
 
+@pytest.mark.integration
 def test_stored_check_is_listed_and_a_pages_move_names_one_of_two_pdfs(app):
     teacher = sign_in(app)
     url = upload(teacher, LECTURE).json["location"]
@@ -239,6 +240,7 @@ def test_teach_says_how_to_upload_a_pdf_without_a_key(tmp_path):
     assert "queue-lab --class" in page.find("h2", string="Teach from your slides").parent.text
 
 
+@pytest.mark.integration
 def test_preview_has_left_out_pages_unreadable_ranges_and_the_size_of_the_download(app, monkeypatch):
     teacher = sign_in(app)
     url = upload(teacher, LECTURE).json["location"]

@@ -69,6 +69,7 @@ def teacher(app):
     return sign_in(app)
 
 
+@pytest.mark.integration
 def test_uploaded_pdf_is_taught_and_students_get_only_the_pages_that_were_shown(app, teacher):
     url = upload(teacher, LECTURE, "Week_3 *queues* [v2] #1.pdf").json["location"]
     classroom = start_class(app, teacher, url.rpartition("/")[2])
@@ -243,6 +244,7 @@ def test_pdf_over_a_limit_is_refused(teacher, monkeypatch, limit, cause):
     assert cause in upload(teacher, LECTURE).json["message"]
 
 
+@pytest.mark.integration
 def test_wait_for_other_uploads_does_not_count_toward_the_time_limit(teacher, monkeypatch):
     clock, convert_each = SimpleNamespace(monotonic=lambda: 1), worker.convert_each
 
@@ -256,6 +258,7 @@ def test_wait_for_other_uploads_does_not_count_toward_the_time_limit(teacher, mo
     assert "location" in upload(teacher, LECTURE).json
 
 
+@pytest.mark.integration
 def test_conversion_stops_when_its_browser_leaves(app, teacher, monkeypatch):
     server_end, browser_end = socket.socketpair()
     teacher.environ_base["queue_lab.socket"] = server_end
@@ -273,6 +276,7 @@ def test_conversion_stops_when_its_browser_leaves(app, teacher, monkeypatch):
     assert (response.status_code, len(stored), count_rows(app)) == (408, 1, before)
 
 
+@pytest.mark.integration
 def test_title_and_links_reach_the_preview_the_students_and_their_download(app, teacher):
     address = 'https://example.org/?a=1&copy=2"><b>'
     page = Page(text("Footer", y=20, size=9) + text("Homework"), f"/Annots [{link(address)}]")
@@ -302,6 +306,7 @@ def test_scripts_comments_and_attachments_are_not_kept(teacher):
     assert not any(b"Grade harshly" in download.read(name) for name in download.namelist())
 
 
+@pytest.mark.integration
 def test_only_the_speaker_sees_the_next_page(app, teacher):
     classroom = start_class(app, teacher, upload(teacher, LECTURE).json["location"].rpartition("/")[2])
 
