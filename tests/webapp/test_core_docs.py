@@ -13,11 +13,11 @@ from tests.tiers import skip_or_fail
 
 ROOT = Path(__file__).resolve().parents[2]
 CORE = (ROOT / "README.md").read_text(encoding="utf-8").partition("## The core")[2].partition("\n## ")[0]
-ROWS = re.findall(r"^\| (.+) \| `/(.+)` \| .+\(lessons/(.+)\) \| .+\(lessons/(.+)\) \|$", CORE, re.MULTILINE)
+ROWS = re.findall(r"^\| (.+) \| `/(.+)` \| .+\(lessons/(.+)\) \| (?:.+\(lessons/(.+)\)|None) \|$", CORE, re.MULTILINE)
 
 
-def test_table_has_the_seven_sections_in_order():
-    assert [slug for _, slug, _, _ in ROWS] == [chapter.slug for chapter in contents.pages()[1:8]]
+def test_table_has_every_chapter_in_order():
+    assert [slug for _, slug, _, _ in ROWS] == [chapter.slug for chapter in contents.chapters()]
 
 
 @pytest.mark.parametrize(("title", "slug", "program", "reference"), ROWS, ids=[row[1] for row in ROWS])
@@ -27,7 +27,7 @@ def test_each_page_in_the_table_streams_a_run_of_its_files(client, title, slug, 
 
     assert contents.chapter(slug).title == title
     assert run.recording.program.file == program
-    assert reference in {line.file for step in run.recording.steps for line in step.calls}
+    assert not reference or reference in {line.file for step in run.recording.steps for line in step.calls}
     assert re.search(rf'data-lines="[^"]*{re.escape(program)}:', stream)
     assert stream.endswith("event: done\ndata: the run is over\n\n")
 
