@@ -353,21 +353,41 @@ def test_presenter_jumps_between_slides_and_the_clicker_works_afterward(driver, 
     find(driver, "#position").click()
     press(Keys.DOWN)
     assert find(driver, "#slide-2").value_of_css_property("outline-style") == "solid"
-    find(driver, "#slide-5").click()
+    find(driver, "#slide-6").click()
     find(driver, "#crash-A").click()
-    find(driver, "#next[href*='crash=5A']")
+    find(driver, "#next[href*='crash=6A']")
     press("w")
     find(driver, "#detour iframe:not(.loading)")
 
     press("g", Keys.DOWN, Keys.RETURN)
-    find(driver, "#class-screen[data-slide='5']")
+    find(driver, "#class-screen[data-slide='6']")
     find(driver, "#detour[hidden]")
     press("g", Keys.ESCAPE, Keys.SPACE)
-    find(driver, "#class-screen[data-slide='6']")
+    find(driver, "#class-screen[data-slide='7']")
     press("b")
     find(driver, "[data-blank]")
     press(Keys.PAGE_DOWN, Keys.PAGE_UP)
-    find(driver, "#class-screen[data-slide='5']")
+    find(driver, "#class-screen[data-slide='6']")
+
+
+def test_the_notes_window_drives_its_presentation_after_a_reload_of_both(driver, server):
+    from selenium.webdriver import ActionChains, Keys
+
+    driver.get(f"{server.url}/teach/plans/30-minutes/present?panel=notes")
+    presentation = driver.current_window_handle
+    find(driver, "#open-notes").click()
+    find(driver, "#notes-panel:not(:has(*))")
+    driver.refresh()
+    (notes,) = set(driver.window_handles) - {presentation}
+    driver.switch_to.window(notes)
+    driver.refresh()
+    find(driver, "#class-notes p")
+
+    ActionChains(driver).send_keys(Keys.PAGE_DOWN).perform()
+
+    driver.switch_to.window(presentation)
+    find(driver, "#class-screen[data-slide='0']")
+    assert "panel" not in driver.current_url
 
 
 @pytest.mark.sample("webkit")
