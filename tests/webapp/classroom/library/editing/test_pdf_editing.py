@@ -237,7 +237,8 @@ def test_stored_check_is_listed_and_a_pages_move_names_one_of_two_pdfs(app):
 def test_teach_says_how_to_upload_a_pdf_without_a_key(tmp_path):
     page = read(start_server(tmp_path, INSTRUCTOR_KEY="").test_client(), "/teach")
 
-    assert "queue-lab --class" in page.find("h2", string="Teach from your slides").parent.text
+    assert "PDF" in page.select_one("#voting").text
+    assert "queue-lab --class" in page.select_one("#voting").text
 
 
 @pytest.mark.integration
