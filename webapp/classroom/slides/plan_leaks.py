@@ -52,7 +52,7 @@ def check(block: Block) -> list[Omission]:
             continue
         if MARKED_LINE.match(without_code(line.text)):
             if may_ask:
-                block.mistakes[line.number] = SHOWN_ANSWER
+                block.mistakes.setdefault(line.number, SHOWN_ANSWER)
             else:
                 doubts.append(Omission(line.number, 'has "[x]", which is shown, because its slide asks no question'))
         elif resembles_note(line.text):

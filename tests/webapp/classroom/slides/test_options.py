@@ -1,0 +1,138 @@
+"""An option is one line, and whatever else is in its list waits until after the results."""
+
+import pytest
+
+from tests.webapp.classroom.slides.test_decks import DECK, PLAN, listed, shown
+from tests.webapp.classroom.slides.test_pauses import steps
+from tests.webapp.classroom.slides.test_separators import MARP
+from webapp.classroom.plans import lesson_plans
+from webapp.classroom.slides.plan_syntax import split_blocks
+from webapp.classroom.slides.reader.questions import CLOSE_GAP, HELD_BACK, JOIN, LINE_UP
+from webapp.classroom.slides.reader.settings import SKIPPED
+
+
+def list_options(item):
+    return ", ".join("*" * option.correct + option.text for option in item.question.options[:-1])
+
+
+@pytest.mark.parametrize("start", [PLAN, DECK, MARP])
+@pytest.mark.parametrize(
+    ("options", "expected", "remedy"),
+    [
+        ("- A\n - B\n- [x] C", "A, B, *C", None),
+        ("  - A\n  - [x] B", "A, *B", None),
+        ("- A\n* B\n+ [x] C", "A, B, *C", None),
+        ("- A\n\n- B\n- [x] C", "A, B, *C", None),
+        ("- A\n\n\n- B\n\n\n- [x] C", "A, B, *C", None),
+        # What is indented under an option
+        ("- [ ] A\n  LATER\n- [x] B\n\tLATER\n- C\n LATER", "A, *B, C", JOIN),
+        ("- A\n  LATER, which\n  wraps\n- [x] B", "A, *B", JOIN),
+        ("- A\n  LATER\n\n- B\n  LATER\n\n- [x] C", "A, B, *C", JOIN),
+        ("- A\n  1.5 LATER\n- [x] B\n  `LATER`", "A, *B", JOIN),
+        ("- A\n  > because LATER\n- [x] B\n  1. LATER\n  2. LATER", "A, *B", JOIN),
+        ("- A\n  <details>LATER</details>\n- [x] B", "A, *B", JOIN),
+        ("- A\n  <div>\n  LATER\n  </div>\n- [x] B", "A, *B", JOIN),
+        ("- A\n  - because LATER\n- [x] B\n    - LATER\n      LATER", "A, *B", LINE_UP),
+        ("- A\n\n  - LATER\n\n- [x] B", "A, *B", LINE_UP),
+        # The blank lines around a paragraph
+        ("- A\n- B\n\n  because LATER\n\n- [x] C", "A, B, *C", JOIN),
+        ("- A\n- B\n\n\n  LATER\n\n\n- [x] C", "A, B, *C", JOIN),
+        ("- A\n\n  LATER\n\n- B\n\n- [x] C", "A, B, *C", JOIN),
+        ("- A\n\n  LATER\n\n- [x] B\n- C\n\n  LATER\n\n- D", "A, *B, C, D", JOIN),
+        ("- A\n\n- [x] B\n\n  LATER\n\n  - LATER", "A, *B", JOIN),
+        # Where the options end
+        ("- A\n- [x] B\nLATER\n- LATER", "A, *B", JOIN),
+        ("- A\n- [x] B\n\nLATER\n- LATER", "A, *B", None),
+        ("- A\n- [x] B\n\n- LATER", "A, *B", CLOSE_GAP),
+        ("- A\n\n- [x] B\n\n\n- LATER", "A, *B", CLOSE_GAP),
+        ("- A\n\n- [x] B\n- C\n\n- LATER", "A, *B, C", CLOSE_GAP),
+        ("- A\n\n- [x] B\n\n+ LATER\n\n- LATER", "A, *B", CLOSE_GAP),
+        ("  - A\n  - [x] B\n- LATER", "A, *B", LINE_UP),
+    ],
+)
+def test_only_the_options_are_in_the_vote_and_the_preview_lists_the_rest(start, options, expected, remedy):
+    text = f"{start}? Who?\n{options}"
+    (item,) = lesson_plans.parse(text).items
+    (unmarked,) = lesson_plans.parse(text.replace("[x] ", "")).items
+
+    assert list_options(item) == expected
+    assert list_options(unmarked) == expected.replace("*", "")
+    assert "LATER" not in item.html
+    assert item.whole_html.count("LATER") == options.count("LATER")
+    assert set(listed(text).values()) - {SKIPPED} == ({HELD_BACK.format(remedy)} if remedy else set())
+
+
+@pytest.mark.parametrize("gap", ["\n", "\n\n"])
+@pytest.mark.parametrize(
+    "private",
+    ["<!-- PRIVATE -->", "- %%PRIVATE%%", "  <aside>PRIVATE</aside>", "  ::: notes\n  PRIVATE\n\n  :::"],
+)
+def test_private_text_between_two_options_does_not_end_them(private, gap):
+    text = DECK + gap.join(["? Who?", "- A", "- B", private, "- [x] C"])
+
+    assert list_options(lesson_plans.parse(text).items[0]) == "A, B, *C"
+    assert "PRIVATE" not in shown(text)
+
+
+@pytest.mark.parametrize("label", ["Note:", "note:", "**Note:**"])
+def test_an_indented_note_is_no_explanation(label):
+    text = f"{PLAN}? Who?\n- A\n- [x] B\n  {label} PRIVATE\n- PRIVATE"
+
+    assert list_options(lesson_plans.parse(text).items[0]) == "A, *B"
+    assert "PRIVATE" not in shown(text)
+
+
+@pytest.mark.parametrize("rest", ["  provider", "\tprovider", " émetteur", "  (or its proxy)", "  **provider**"])
+def test_a_line_that_may_be_a_wrap_is_a_mistake(rest):
+    (problem,) = lesson_plans.review(f"{PLAN}? Who?\n- The mail\n{rest}\n- [x] The worker").problems
+
+    assert problem.message.startswith("line 6 ")
+    assert "Join it to its option, or start it with a capital" in problem.message
+
+
+@pytest.mark.parametrize(
+    ("rest", "marked", "start", "remedy"),
+    [
+        ("\n- [x] C", 8, 8, CLOSE_GAP),
+        ("\n- C\n- D [x]", 9, 8, CLOSE_GAP),
+        ("\n* [x] C", 8, 8, CLOSE_GAP),
+        ("  - LATER\n\n- [x] C", 9, 9, CLOSE_GAP),
+        ("  - [x] C", 7, 7, LINE_UP),
+        ("  Too [x]", 7, 7, JOIN),
+        ("wraps\n- [x] C", 8, 7, JOIN),
+    ],
+)
+def test_a_mark_that_is_not_on_an_option_is_a_mistake_that_says_what_to_change(rest, marked, start, remedy):
+    (problem,) = lesson_plans.review(f"{PLAN}? Who?\n- A\n- B\n{rest}").problems
+
+    assert problem.message.startswith(f'line {marked} has an "[x]"')
+    assert f"If line {start} belongs in the vote, {remedy}" in problem.message
+
+
+@pytest.mark.parametrize("options", ["- A\n  - B\n  - C", "- A\n- [x]\n\n  B", "- A\n- %%B%%\n  - C", "- A\n\n* B"])
+def test_no_explanation_stands_in_for_a_missing_option(options):
+    review = lesson_plans.review(f"{PLAN}? Who?\n{options}")
+
+    assert review.problems
+    assert review.left_out
+
+
+@pytest.mark.parametrize("margin", ["  ", "    ", "\t"])
+def test_an_explanation_keeps_its_layout_whatever_its_margin(margin):
+    lines = ["**Why**", "- One", "  - Two", "", "```", "if a:", "    b", "```"]
+    explanation = "\n".join(margin + line for line in lines)
+
+    assert steps(f"{PLAN}? Who?\n- A\n{explanation}\n- B") == steps(f"{PLAN}? Who?\n- A\n- B\n\n" + "\n".join(lines))
+
+
+def test_a_listing_under_an_option_does_not_end_the_options():
+    (item,) = lesson_plans.parse(f"{PLAN}? Who?\n- A\n  ```\n  LATER\n\n  - [x] C\n  ```\n- [x] B").items
+
+    assert (list_options(item), "LATER" in item.html, "LATER" in item.whole_html) == ("A, *B", False, True)
+
+
+def test_the_reader_records_a_questions_lines():
+    _opening, (block,) = split_blocks("## Q\n? Who?\n- A\n  No\n\n  ```\n  a\n  ```\n- B\n  - Yes\n\n- Text")
+
+    assert block.questions[0].line_numbers == range(2, 12)
+    assert block.questions[0].explanations == [range(4, 9), range(10, 11)]
