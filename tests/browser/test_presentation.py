@@ -82,7 +82,7 @@ def test_a_jump_keeps_full_screen_the_notes_and_the_chosen_crash(open_page, viol
 
     expect(page.locator("main h2")).to_have_text("What to remember")
     expect(page.locator("#class-notes")).to_be_visible()
-    assert "crash=5A" in page.url
+    assert "crash=6A" in page.url
     assert page.evaluate("document.fullscreenElement !== null")
     press(page, "g")
     assert violations(page) == []
