@@ -10,9 +10,14 @@ export function listenForKeys(page = document, intercept = (_shortcut) => false)
     const shortcut = readShortcut(event);
     if (!shortcut) return;
     // A key that is held down counts once.
-    if (!event.repeat) wasHandled = intercept(shortcut) || scrollSlide(shortcut) || pressControl(shortcut);
+    if (!event.repeat) wasHandled = runShortcut(shortcut, intercept);
     if (wasHandled) event.preventDefault();
   });
+}
+
+/** Do what a shortcut's key does in this window, and return whether that is anything. */
+export function runShortcut(shortcut, intercept) {
+  return intercept(shortcut) || scrollSlide(shortcut) || pressControl(shortcut);
 }
 
 function pressControl(shortcut) {
