@@ -350,6 +350,20 @@ def test_the_csv_has_an_items_time_once_however_many_options_it_has(voting, cloc
     ]
 
 
+def test_an_update_says_what_becomes_of_the_votes_on_a_changed_slide(voting):
+    voting.advance_to("wrap_up")
+    changed = QUESTION.replace("Who acks?", "Who sends the ack?")
+
+    unvoted = voting.update(NEW, QUESTION).text
+    voted = voting.update(NEW, changed).text
+    later = voting.update(NEW, changed, WORK).text
+
+    assert "The votes on 1 changed or deleted slide stay in the report." in voted
+    assert "Showing such a slide again starts a new vote." in voted
+    assert "The class is updated" in unvoted
+    assert "vote" not in unvoted + later
+
+
 def test_a_plan_with_a_mistake_or_a_class_that_has_ended_changes_nothing(voting):
     plan = voting.room.plan
     assert voting.update(WELCOME, QUESTION, "## Run\n<!-- 2 min /nowhere -->").status_code == 400
