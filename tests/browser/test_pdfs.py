@@ -100,6 +100,34 @@ def test_pdf_gets_a_question_and_notes_between_its_pages_and_is_replaced(open_pa
     assert violations(page) == []
 
 
+def test_notes_block_neither_move_nor_leave_out_and_put_back_says_where_the_page_went(open_page):
+    page = open_page("/teach")
+    page.request.post("/teach/sign-in", form={"key": INSTRUCTOR_KEY})
+    page.reload()
+    page.get_by_label("Plan file").set_input_files(as_file("Queues", "Acks", "Retries"))
+    page.get_by_role("button", name="Upload").click()
+    first, second = (page.locator(f"li[data-page='{number}']") for number in (1, 2))
+    for card, note in ((first, "Say hello."), (second, "Pause here.")):
+        card.get_by_role("button", name="Add notes").click()
+        expect(card.locator(".preview-notes")).to_be_visible()
+        page.keyboard.type(note)
+        expect(card).to_contain_text(note)
+    second.get_by_role("button", name="Question").click()
+    page.get_by_role("button", name="On a slide of its own").click()
+    expect(page.locator(".preview-question")).to_be_visible()
+
+    first.get_by_role("button", name="Move").click()
+    page.keyboard.type("2\n")
+    expect(second).to_contain_text(re.compile(r"Pause here\.\s+Say hello\."))
+    second.get_by_role("button", name="Leave out").click()
+    expect(page.get_by_text("its notes are deleted. Undo restores them.").first).to_be_visible()
+    page.get_by_role("button", name="Undo").click()
+    expect(second).to_contain_text("Say hello.")
+    second.get_by_role("button", name="Leave out").click()
+    page.get_by_role("button", name="Put back").click()
+    expect(page.get_by_text("Page 2 is back. It comes after “A question”.").first).to_be_visible()
+
+
 def test_left_out_page_returns_only_with_an_answer(open_page):
     page = open_page("/teach")
     page.request.post("/teach/sign-in", form={"key": INSTRUCTOR_KEY})

@@ -59,14 +59,72 @@ def press(text, button, *arguments):
         (["1\n\nNote: N", "2-8\n\nText"], "move", [9, 1], ["1\n\nNote: N", "---\n\nText", "2-8"]),
         (["1\n\nNote: N", "## A", "## B", "2-8"], "move", [1, 4], ["1-4\n\nNote: N", "## A", "## B", "5-8"]),
         (["1", "## Q", "2-8\n\nNote: N"], "move", [1, 8], ["1-8\n\nNote: N", "## Q"]),
+        (["1\n\nNote: A", "2-8\n\nNote: B"], "move", [1, 8], ["1-8\n\nNote: B\n\nA"]),
+        (["1\n\nNote: A", f"2-8\n\n{QUESTION}"], "move", [1, 8], [f"1-8\n\n{QUESTION}\n\nNote: A"]),
+        ([f"1\n\n{QUESTION}\nNote: A", "2-8\n\nNote: B"], "move", [1, 8], [f"1-8\n\n{QUESTION}\n\nNote: B\n\nA"]),
+        (["1-2\n\nNote: N", "## Q\nNote: Stays", "3-8"], "leave_out", [2], ["1", "## Q\nNote: Stays", "3-8"]),
     ],
 )
 def test_button_rewrites_the_ranges(before, button, arguments, after):
     assert press(write(*before), getattr(page_edits, button), *arguments) == write(*after)
 
 
+DECK_NOTES = ["Note: {}", "**Note:** {}", "<!-- {} -->", "???\n{}", "::: notes\n{}\n:::", "<aside>{}</aside>"]
+
+
+@pytest.mark.parametrize("moved", DECK_NOTES)
+@pytest.mark.parametrize("staying", DECK_NOTES)
+def test_move_joins_a_decks_notes_however_they_are_written(moved, staying):
+    slides = f"1\n\n{QUESTION}\n\n{moved.format('MOVED')}", f"2\n\n{staying.format('STAYING')}"
+    text = "---\ntheme: default\n---\n" + write(*slides)
+
+    _opening, first, second = Draft(press(text, page_edits.move, 1, 2), PDFS).contents
+
+    assert (first.notes, first.questions, len(second.questions)) == ([], [], 1)
+    assert [word for word in second.notes if word.isupper()] == ["STAYING", "MOVED"]
+
+
+@pytest.mark.parametrize("page", ["<!-- N -->\n![](a.pdf#page=2)", *(f"![](a.pdf#page=2)\n\n{n}" for n in DECK_NOTES)])
+def test_leave_out_deletes_a_pages_notes_and_says_that_undo_restores_them(page):
+    draft = Draft("---\ntheme: default\n---\n" + write("1\n\nNote: Stays", f"---\n{page.format('N')}", "3"), PDFS)
+
+    edit = page_edits.leave_out(draft, 2)
+
+    assert edit.offer.message == "Page 2 is left out, and its notes are deleted. Undo restores them."
+    assert Draft(press(draft.text, page_edits.leave_out, 2), PDFS).contents == draft.contents[:2] + draft.contents[3:]
+    assert page_edits.leave_out(draft, 3).offer.message == "Page 3 is left out."
+
+
+@pytest.mark.parametrize(
+    ("slides", "number", "name"),
+    [
+        (["1", "## A", "## Q", "3"], 2, "“Q”"),
+        (["1", f"---\n{QUESTION}", "3"], 2, "“Why?”"),
+        (["1", "---\nText", "3"], 2, "the item on line 6"),
+        (["## Q", "2"], 1, "“Q”"),
+        (["1", "3", "## Q"], 2, None),
+        (["2", "## Q"], 1, None),
+    ],
+)
+def test_put_back_says_where_the_page_went_if_that_is_after_another_item(slides, number, name):
+    message = page_edits.put_back(Draft(write(*slides), PDFS), 1, number).offer.message
+
+    place = f" It comes after {name}. If that item should follow the page, press its Move button." if name else ""
+    assert message == f"Page {number} is back.{place}"
+
+
 @pytest.mark.parametrize("below", ["", "\n\nText\n\nNote: N"])
-@pytest.mark.parametrize("explanation", ["\n  - Why", "\n  > Why", "\n\n  Why\n"])
+@pytest.mark.parametrize(
+    "explanation",
+    [
+        "\n  - Why",
+        "\n  > Why",
+        "\n\n  Why\n",
+        "\n  Why",
+        "\n  <v-click>\n  Why\n  </v-click>",
+        "\n    Why\n    ```\n    if a:\n      b\n    ```",
+    ],
+)
 def test_a_pages_question_keeps_its_options_and_their_explanations(explanation, below):
     text = write(f"1-2\n\n? Why?\n- A\n- [x] B{explanation}\n- C{explanation}\n- D{below}", "3-8")
     contents = Draft(text, PDFS).contents
@@ -76,6 +134,14 @@ def test_a_pages_question_keeps_its_options_and_their_explanations(explanation, 
     page, explained = Draft(press(text, page_edits.move, 2, 8), PDFS).slides[-2:]
     assert (page.number, page.questions[0].options) == (8, ["A", "[x] B", "C", "D"])
     assert explained.html == Draft(text, PDFS).slides[3].html
+
+
+def test_a_note_between_explained_options_moves_with_their_question():
+    text = "---\ntheme: default\n---\n" + write("1\n\n? Why?\n- A\n  No\n- B\n  <!-- N -->\n- [x] C", "2")
+
+    slides = Draft(press(text, page_edits.move, 1, 2), PDFS).contents
+
+    assert [(slide.notes, len(slide.questions)) for slide in slides[1:]] == [([], 0), (["N"], 1), ([], 0)]
 
 
 def test_notes_and_delete_work_on_a_page_with_explained_options():
@@ -137,8 +203,7 @@ def test_range_keeps_its_minutes_without_its_first_page():
 @pytest.mark.parametrize(
     ("slides", "button", "arguments", "reason"),
     [
-        (["1-2\nNote: N"], "leave_out", [2], "Page 2 has its own notes or question"),
-        ([f"1-2\n{QUESTION}"], "leave_out", [2], "Page 2 has its own notes or question"),
+        ([f"1-2\n{QUESTION}"], "leave_out", [2], "Page 2 has a question"),
         (["1", "---\n<!-- 5 min -->\n![](a.pdf#page=2)", "3"], "leave_out", [2], "has its own minutes"),
         (["1"], "leave_out", [1], "only page"),
         (["## A", "1", "<!-- 2 min /redelivery -->", "2"], "leave_out", [2], "would also change another slide"),
@@ -146,7 +211,8 @@ def test_range_keeps_its_minutes_without_its_first_page():
         (["1", "## Q"], "move", [2, 2], "Page 2 is left out"),
         (["1", "## Q"], "move", [2, 9], "from 1 to 8"),
         (["1", "## Q", "1"], "move", [2, 1], "more than once"),
-        (["1\nNote: N", f"2\n{QUESTION}"], "move", [1, 2], "both have their own"),
+        ([f"1\n{QUESTION}", f"2\n{QUESTION}"], "move", [1, 2], "both have a question"),
+        ([timed("quiz/any", 1), f"2\n{QUESTION}"], "move", [2, 1], "both have a question"),
         ([timed("9 min", "1"), timed("2 min", 2)], "move", [1, 2], "both have minutes"),
         (["1-3", "## Q", "4-9"], "leave_out", [2], "Line 9 goes past the end"),
         (["## Q"], "move", [1, 1], "no page of a PDF"),
@@ -228,7 +294,8 @@ def test_random_presses_lose_nothing_and_show_nothing_private(text, seed):
         if button in (slide_edits.add_note, slide_edits.add_slide):
             assert take_stock(changed) > take_stock(draft)
         else:
-            assert take_stock(changed) == take_stock(draft)
+            deleted = Counter(draft.contents[index].notes if button is page_edits.leave_out else ())
+            assert take_stock(changed) + deleted == +take_stock(draft)
         check_pages(button, index, draft, changed)
         plan = lesson_plans.parse(text, PDFS)
         assert not re.search(r"Secret|Only you|\[x]", "".join([plan.html, *(i.title + i.html for i in plan.items)]))
