@@ -61,6 +61,7 @@ def test_a_download_gets_the_commands_csv_and_a_row_opens_its_replay(open_page, 
     )
     expect(page.get_by_role("row").filter(has_text="test_checkout.py").get_by_text("doesn't count")).to_be_visible()
     expect(page.locator("#grades")).to_contain_text("<img src=x>")
+    expect(page.get_by_role("row").filter(has_text="can't be read").locator("[data-field=rounds]")).to_be_empty()
     command = [sys.executable, "-m", "webapp.cli", "check", "--csv", tmp_path / "class.zip"]
     assert download_csv(page) == subprocess.run(command, cwd=ROOT, capture_output=True).stdout
     assert violations(page) == []
@@ -105,7 +106,7 @@ def test_an_export_gets_its_marks_and_follows_the_rounds_that_are_set(open_page,
     }
     export = (
         "Student;ID;Section;Quiz (70);Build it (71)\r\n;;;Manual Posting;\r\n    Points Possible;;;1,00;2,00\r\n"
-        "Obi, Adá;31;A;;\r\n<b>Ojo</b>, Bola;32;A;EX;\r\nEze, Chi;33;A;;\r\n"
+        "Obi, Adá;31;A;;\r\n<b>Ojo</b>, Bola;32;A;EX;\r\nEze, Chi;33;A;;\r\nUde, Dan;34;A;;\r\n"
     )
     (tmp_path / "class.zip").write_bytes(make_zip(files))
     (tmp_path / "marks.csv").write_bytes(export.encode("utf-16"))
@@ -121,6 +122,7 @@ def test_an_export_gets_its_marks_and_follows_the_rounds_that_are_set(open_page,
     page.evaluate(DROP, {"roster.csv": "name,email\nAda,ada@example.com\n"})
     expect(page.get_by_test_id("announcer")).to_contain_text("Reading the export…")
     expect(page.get_by_test_id("gradebook-problem")).to_contain_text("roster.csv can't be filled")
+    expect(page.get_by_test_id("gradebook-problem")).to_contain_text("Export Canvas's gradebook")
     with page.expect_file_chooser() as chooser:
         page.get_by_role("button", name="Choose the export").click()
     chooser.value.set_files(tmp_path / "marks.csv")
@@ -131,20 +133,25 @@ def test_an_export_gets_its_marks_and_follows_the_rounds_that_are_set(open_page,
     fill_column(page, "Build it (71)")
     expect(page.get_by_role("button", name="Download the filled gradebook")).to_be_in_viewport()
 
-    expect(page.get_by_test_id("gradebook-summary")).to_contain_text("1 student gets a mark, and 2 are left for you")
+    expect(page.get_by_test_id("gradebook-summary")).to_have_text(
+        "The filled gradebook has 1 mark. That leaves 2 students for you, and 1 open cell with no file."
+    )
+    expect(page.get_by_text("Enter zeros by hand after the import")).to_be_visible()
+    expect(page.get_by_text("one member's mark to the whole group")).to_be_visible()
     expect(page.get_by_test_id("gradebook-marks").get_by_role("row").last).to_have_text("obiada (31)Obi, Adá2")
     expect(page.get_by_test_id("gradebook-left").locator("tbody tr")).to_contain_text(
         ["the same as our solution to round 1", "<b>Ojo</b>, Bola"]
     )
     assert violations(page) == []
-    assert download_gradebook(page) == ("marks-filled.csv", export.replace("31;A;;", "31;A;;2").encode("utf-16"))
+    filled = "Student;ID;Section;Build it (71)\r\nObi, Adá;31;A;2\r\n"
+    assert download_gradebook(page) == ("marks-filled.csv", filled.encode("utf-16"))
 
     page.get_by_label("Rounds set: 1 to").select_option("1")
     wait_until_graded(page)
     expect(page.get_by_test_id("gradebook-problem")).to_contain_text("has a maximum of 2,00")
     expect(page.get_by_role("button", name="Download the filled gradebook")).to_be_hidden()
     fill_column(page, "Quiz (70)")
-    assert download_gradebook(page)[1] == export.replace("31;A;;", "31;A;1;").encode("utf-16")
+    assert download_gradebook(page)[1] == "Student;ID;Section;Quiz (70)\r\nObi, Adá;31;A;1\r\n".encode("utf-16")
     assert set(methods) <= {"GET"}
     assert "Adá" not in page.evaluate("JSON.stringify([sessionStorage, localStorage])")
 

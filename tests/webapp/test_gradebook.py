@@ -2,11 +2,15 @@
 
 import csv
 import io
+import json
 import random
 from collections import Counter
+from dataclasses import asdict
+from types import SimpleNamespace
 
 import pytest
 
+from webapp.homework import page
 from webapp.homework.exports import read_export
 from webapp.homework.gradebook import CannotFill, GradedFile, fill
 from webapp.homework.grades import Grade, start_grade, write_csv
@@ -43,10 +47,16 @@ def ungraded(**fields):
 
 
 def fill_last(text, *files, last_round=3, encoding="utf-8"):
-    """Fill the last column that is offered, and return the file's text and the outcomes."""
+    """Fill the last column that is offered, and return the file's lines below its header, and the outcomes."""
     export = read_export(text.encode(encoding))
-    data, outcomes = fill(export, export.columns[-1], files, last_round)
-    return data.decode(encoding), outcomes
+    data, outcomes, _ = fill(export, export.columns[-1], files, last_round)
+    return data.decode(encoding).splitlines()[1:], outcomes
+
+
+def refuse(data, path):
+    """Return what the page says about an export, after it has graded a file with this path."""
+    rows = json.dumps([{"grade": asdict(graded(3, path=path).grade)}])
+    return json.loads(page.list_columns("export.csv", SimpleNamespace(to_bytes=lambda: data), rows))["problem"]
 
 
 @pytest.mark.parametrize(
@@ -65,26 +75,51 @@ def test_only_assignments_are_offered(text, system, titles):
 
 
 @pytest.mark.parametrize(
-    "text",
+    ("text", "file", "expected"),
     [
-        CANVAS,
-        CANVAS.replace(",,,,,Manual Posting,,\n", ""),
-        "LastName,FirstName,ID,Section,Notes,Midterm (70),Build it (71),Total\nObi,Ada,31,A,,44.50,,89.00\n",
+        (CANVAS, graded(2), 'Student,ID,SIS User ID,Section,Build it (71)\r\n"Obi, Ada",31,32,A,2\r\n'),
+        (
+            '\ufeff"LastName";FirstName;ID;Section;Notes;Midterm (70);Build it (71);Total\nObi;Ada;31;A;Hi;44,50;;89\n',
+            graded(2),
+            "\ufeffLastName;FirstName;ID;Section;Build it (71)\r\nObi;Ada;31;A;2\r\n",
+        ),
+        (
+            MOODLE,
+            graded(2, "32", "Bola Ojo"),
+            "\ufeffIdentifier,Full name,Username,Status,Grade,Maximum grade,Last modified (grade),Feedback comments\r\n"
+            "Participant 32,Bola Ojo,bola,Submitted,2,3.00,-,\r\n",
+        ),
+        (
+            BLACKBOARD,
+            graded(2, "aobi"),
+            '"Last Name"\t"First Name"\t"Username"\t"Build it [Total Pts: 3 Score] |7"\r\n'
+            '"Obi"\t"Ada"\t"aobi"\t"2"\r\n',
+        ),
     ],
 )
+def test_the_file_has_only_the_marked_rows_and_the_columns_that_the_import_needs(text, file, expected):
+    export = read_export(text.encode())
+
+    assert fill(export, export.columns[-1], [file], 3).data.decode() == expected
+
+
+@pytest.mark.parametrize("text", [CANVAS, CANVAS.replace(",,,,,Manual Posting,,\n", "")])
 def test_canvas_is_matched_on_its_id_whatever_rows_are_above_the_students(text):
     filled, [outcome] = fill_last(text, graded(2))
 
-    assert filled == text.replace("44.50,,", "44.50,2,")
+    assert filled == ['"Obi, Ada",31,32,A,2']
     assert (outcome.student, outcome.gradebook_name) == ("ada", "Obi, Ada")
 
 
-def test_blackboard_is_matched_on_the_username_and_keeps_its_quotes_and_encoding():
-    filled, outcomes = fill_last(BLACKBOARD, graded(0, "AObi"), graded(3, "bojo"), encoding="utf-16")
+@pytest.mark.parametrize("cell", ["Needs Grading", "Needs Marking"])
+def test_blackboard_is_matched_on_the_username_and_keeps_its_quotes_and_encoding(cell):
+    text = BLACKBOARD.replace("Needs Grading", cell)
 
-    assert filled == BLACKBOARD.replace("Needs Grading", "0")
+    filled, outcomes = fill_last(text, graded(1, "AObi"), graded(3, "bojo"), encoding="utf-16")
+
+    assert filled == ['"Obi"\t"Ada"\t"aobi"\t"1"']
     assert [(item.gradebook_name, item.rounds, item.reason) for item in outcomes] == [
-        ("Obi, Ada", 0, ""),
+        ("Obi, Ada", 1, ""),
         ("Ojo, Bola", 3, 'The cell already has "In Progress".'),
     ]
 
@@ -99,18 +134,17 @@ def test_blackboard_is_matched_on_the_username_and_keeps_its_quotes_and_encoding
     ],
 )
 def test_a_blackboard_id_that_may_be_the_end_of_another_username_marks_nobody(path, usernames, marked):
-    def write(marked):
-        return "Username,Build it |7\n" + "".join(f"{name},{3 if name in marked else ''}\n" for name in usernames)
+    text = "Username,Build it |7\n" + "".join(f"{name},\n" for name in usernames)
 
-    filled, [outcome] = fill_last(write([]), graded(3, "lee", "lee", path))
+    filled, [outcome] = fill_last(text, graded(3, "lee", "lee", path))
 
-    assert filled == write(marked)
+    assert filled == [f'"{name}","3"' for name in marked]
     assert outcome.reason == ("" if marked else "Several rows fit this ID: lee and m_lee.")
 
 
 @pytest.mark.parametrize("display", ["Percentage", "Letter", "Complete/Incomplete", "Text"])
 def test_a_blackboard_column_must_be_shown_as_a_score(display):
-    with pytest.raises(CannotFill, match="show the column as a score"):
+    with pytest.raises(CannotFill, match="show it as a score"):
         fill_last(BLACKBOARD.replace("Pts: 3 Score", f"Pts: 3 {display}"), graded(3, "aobi"))
 
 
@@ -121,7 +155,7 @@ def test_a_grade_that_moodle_has_locked_is_left():
 
     filled, [outcome] = fill_last(text, graded(3))
 
-    assert (filled, outcome.reason) == (text, "Moodle says that this grade can't be changed.")
+    assert (filled, outcome.reason) == ([], "Moodle says that this grade can't be changed.")
 
 
 GERMAN = "ID;Vollständiger Name;Status;Bewertung;Bestwertung\nTeilnehmer/in31;Ada Obi;Abgegeben;;3,00\n"
@@ -152,7 +186,29 @@ ANONYMOUS_GROUPS = "Identifier,Status,Group,Grade,Maximum grade\nParticipant 31,
 def test_a_moodle_groups_id_never_marks_the_student_who_has_the_same_id(text, folder, is_filled):
     filled, [outcome] = fill_last(text, graded(2, student=folder))
 
-    assert (filled != text, not outcome.reason) == (is_filled, is_filled)
+    assert (bool(filled), not outcome.reason) == (is_filled, is_filled)
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_a_moodle_groups_file_does_not_join_the_files_of_the_student_who_has_the_same_id(order):
+    files = [graded(1, "32", "Bola Ojo"), graded(3, "32", "Team A")]
+
+    filled, outcomes = fill_last(MOODLE, *files[::order])
+
+    assert filled == ["Participant 32,Bola Ojo,bola,Submitted,1,3.00,-,"]
+    assert [(item.student, item.rounds, item.reason) for item in outcomes[::order]] == [
+        ("Bola Ojo", 1, ""),
+        ("Team A", 3, "The names differ, so this may be a group's ID."),
+    ]
+
+
+def test_only_open_cells_count_as_having_no_file():
+    rows = ["31,Ada,,3,Yes", "32,Bo,,3,Yes", "33,Chi,,3,Yes", "34,Di,2,3,Yes", "35,Ed,,3,No", "36,Flo,,3,Yes"]
+    text = "Identifier,Full name,Grade,Maximum grade,Grade can be changed\n" + "".join(f"P {row}\n" for row in rows)
+    export = read_export(text.encode())
+    files = [graded(2), graded(0, "32", "Bo"), graded(3, "33", "Team A")]
+
+    assert fill(export, export.columns[0], files, 3).without_file == 2  # Chi and Flo
 
 
 UNCHECKED = ungraded(source="")
@@ -163,7 +219,7 @@ STARTER = graded(2, published="starter of round 3")
 @pytest.mark.parametrize(
     ("files", "rounds", "reason"),
     [
-        ([graded(0)], 0, ""),
+        ([graded(0)], 0, "No .py file passed a round"),
         ([graded(1), graded(2, student="married"), ungraded()], 2, ""),
         ([ungraded(instead=("essay.pdf",))], None, "only essay.pdf"),
         ([UNREADABLE], None, "can't be read"),
@@ -176,7 +232,7 @@ STARTER = graded(2, published="starter of round 3")
         ([STARTER, graded(1)], 2, "our starter of round 3"),
         ([STARTER, graded(2)], 2, ""),
         ([graded(2, published="solution to round 2, starter of round 3")], 2, "round 2 and our starter"),
-        ([graded(0, published="starter of round 1")], 0, ""),
+        ([graded(0, published="starter of round 1")], 0, "No .py file passed a round"),
         ([graded(3, published="solution to round 3"), UNCHECKED], 3, "our solution to round 3"),
         ([graded(3, path="Ada_31_assignsubmission_file/a.py")], 3, "from Moodle, but the export is from Canvas"),
         ([graded(3, path="HW_31_attempt_2026-10-01-09-00-00_a.py")], 3, "from Blackboard"),
@@ -186,7 +242,7 @@ def test_a_mark_is_the_most_rounds_unless_there_is_doubt(files, rounds, reason):
     for ordered in (files, files[::-1]):
         filled, [outcome] = fill_last(CANVAS, *ordered)
 
-        assert filled == (CANVAS if reason else CANVAS.replace("44.50,,", f"44.50,{rounds},"))
+        assert filled == ([] if reason else [f'"Obi, Ada",31,32,A,{rounds}'])
         assert (outcome.rounds, bool(outcome.reason)) == (rounds, bool(reason))
         assert reason in outcome.reason
 
@@ -196,7 +252,7 @@ def test_an_id_with_no_row_or_with_two_is_listed():
 
     filled, outcomes = fill_last(text, graded(3), graded(1, "99"))
 
-    assert filled == text
+    assert filled == []
     assert [item.reason for item in outcomes] == [
         "Several rows fit this ID: 31 and 31.",
         "The export has no row with this ID.",
@@ -209,6 +265,19 @@ def test_if_nobody_matches_the_message_has_both_kinds_of_id():
 
 
 @pytest.mark.parametrize(
+    ("text", "file", "step"),
+    [
+        (CANVAS, graded(3, "kim"), "download from Canvas, without renaming"),
+        (CANVAS, graded(3, "anon_x1", path="anon_x1_4207_a.py"), "enter the marks by hand"),
+        (MOODLE, graded(3, "7", path="Team A_7_assignsubmission_file/a.py"), "enter the marks by hand"),
+    ],
+)
+def test_if_nobody_matches_the_step_is_never_to_get_the_same_download_again(text, file, step):
+    with pytest.raises(CannotFill, match=step):
+        fill_last(text, file)
+
+
+@pytest.mark.parametrize(
     ("text", "maximum"),
     [
         (CANVAS.replace("3.00", "30.00"), "30.00"),
@@ -218,8 +287,38 @@ def test_if_nobody_matches_the_message_has_both_kinds_of_id():
     ],
 )
 def test_another_maximum_fills_nothing(text, maximum):
-    with pytest.raises(CannotFill, match=f"a maximum of {maximum}, but Rounds set gives at most 3"):
+    with pytest.raises(CannotFill, match=f"a maximum of {maximum}, .* maximum grade to 3, and export again.$"):
         fill_last(text, graded(3))
+
+
+@pytest.mark.parametrize(
+    ("maximum", "last_round", "step"),
+    [("3.00", 5, "choose 3 under Rounds set"), ("100.00", 5, "maximum grade to 5"), ("1.00", 3, "maximum grade to 3")],
+)
+def test_rounds_set_is_blamed_only_if_it_was_left_at_every_round(maximum, last_round, step):
+    with pytest.raises(CannotFill, match=step):
+        fill_last(CANVAS.replace("3.00", maximum), graded(3), last_round=last_round)
+
+
+COURSE_EXPORT = b'"First name","Last name","ID number","Assignment: Build it (Real)"\nAda,Obi,,-\n'
+MOODLE_PATH = "Ada_31_assignsubmission_file/a.py"
+
+
+@pytest.mark.parametrize(
+    ("data", "path", "step"),
+    [
+        (COURSE_EXPORT, MOODLE_PATH, "turn on Offline grading worksheet"),
+        (b"PK\x03\x04\x14\x00", MOODLE_PATH, "turn on Offline grading worksheet"),
+        (MOODLE.replace("3.00", '"Poor\nGood"').encode(), MOODLE_PATH, "Grade the assignment in points"),
+        (b"Username,Total [Total Pts: up to 3 Score] |6\nada,\n", "a.py", "Grade the assignment in points"),
+        (COURSE_EXPORT, "obiada_31_4207_a.py", "Export Canvas's gradebook"),
+        (COURSE_EXPORT, "HW_31_attempt_2026-10-01-09-00-00_a.py", "Blackboard's gradebook as a CSV file, in English"),
+        (COURSE_EXPORT, "31-77 - Ada Obi - Sep 30, 2026 1105 PM/a.py", "enter the marks by hand"),
+        (COURSE_EXPORT, "a.py", "or Moodle's Offline grading worksheet"),
+    ],
+)
+def test_a_refused_export_gets_the_step_for_the_system_that_the_files_came_from(data, path, step):
+    assert step in refuse(data, path)
 
 
 @pytest.mark.parametrize(
@@ -229,14 +328,13 @@ def test_another_maximum_fills_nothing(text, maximum):
         (CANVAS.encode("utf-16-le"), "byte order mark"),
         (b"PK\x03\x04\x14\x00", "isn't a CSV file"),
         (b"\r\n", "empty"),
-        (write_csv([graded(3).grade]), "first row isn't the header"),
-        (f"Week 7,,,,,,,\n{MOODLE[1:]}".encode(), "first row isn't the header"),
-        (MOODLE.partition("\n")[2].encode(), "first row isn't the header"),
+        (write_csv([graded(3).grade]), "header in the first row"),
+        (f"Week 7,,,,,,,\n{MOODLE[1:]}".encode(), "header in the first row"),
+        (MOODLE.partition("\n")[2].encode(), "header in the first row"),
         (CANVAS.replace('"Obi, Ada"', "Obi, Ada").encode(), "line 4 has more cells"),
         (CANVAS.replace('Bola"', "Bola").encode(), "quotation mark is missing or out of place in the row on line 5"),
         (CANVAS.partition('"')[0].encode(), "no students"),
-        (MOODLE.replace("3.00", '"Poor\nGood"').encode(), "not a scale"),
-        (b"username,name\ns1234,Ada\n", "first row isn't the header"),
+        (b"username,name\ns1234,Ada\n", "header in the first row"),
     ],
 )
 def test_a_file_that_is_not_a_whole_export_is_refused_with_the_cause(data, cause):
@@ -247,14 +345,14 @@ def test_a_file_that_is_not_a_whole_export_is_refused_with_the_cause(data, cause
 def test_a_worksheet_can_hold_a_long_essay():
     text = MOODLE.replace("-,\n", f"-,{'x' * 200_000}\n", 1)
 
-    assert fill_last(text, graded(1, "32", "Bola Ojo"))[0] == text.replace("bola,Submitted,", "bola,Submitted,1")
+    assert fill_last(text, graded(1, "32", "Bola Ojo"))[0] == ["Participant 32,Bola Ojo,bola,Submitted,1,3.00,-,"]
 
 
 CELLS = ["", "", " ", "Needs Grading", "EX", "N/A", "0", "2,50", "-1", "=A1", "007", 'a "b"', "x;\ty", "é\r\n😀\u2028"]
 LAYOUTS = {
-    "Canvas": (["Student", "ID", "Quiz (70)", "Build it (71)", "Notes"], lambda id, a, b, c: [a, id, a, b, c]),
+    "Canvas": (["Student", "ID", "Quiz (70)", "Build it (71)", "Exam (72)"], lambda id, a, b, c: [a, id, a, b, c]),
     "Blackboard": (
-        ["Last Name", "Username", "Quiz |6", "Build it |7", "Notes"],
+        ["Last Name", "Username", "Quiz |6", "Build it |7", "Exam |8"],
         lambda id, a, b, c: [a, id, a, b, c],
     ),
     "Moodle": (
@@ -264,7 +362,7 @@ LAYOUTS = {
 }
 
 
-def test_filling_changes_no_other_cell():
+def test_the_filled_file_has_no_grade_but_the_listed_marks():
     rng = random.Random(0)
     seen = Counter()
     for _ in range(300):
@@ -273,14 +371,20 @@ def test_filling_changes_no_other_cell():
         ids = [str(id) for id in rng.sample(range(1, 30), 8)]
         rows = [make_row(id, *rng.choices(CELLS, k=3)) for id in ids]
         marks = {id: rng.randrange(4) for id in [*rng.sample(ids, 5), "99"]}
-        expected = [list(row) for row in rows]
-        for id, row, wanted in zip(ids, rows, expected, strict=True):
-            if id in marks and row[3] in ("", " ", "Needs Grading"):
-                wanted[3] = str(marks[id])
+        kept = range(len(header)) if system == "Moodle" else [0, 1, 3]
+        expected = [[header[position] for position in kept]]
+        wanted = {}
+        without_file = 0
+        for id, row in zip(ids, rows, strict=True):
+            is_open = row[3] in ("", " ", "Needs Grading")
+            without_file += is_open and id not in marks
+            if is_open and marks.get(id):
+                wanted[id] = marks[id]
+                expected.append([str(marks[id]) if position == 3 else row[position] for position in kept])
             while rng.random() < 0.8 and row[-1] == "":
                 row.pop()
-            seen[system, "kept" if wanted[3:4] == row[3:4] else "filled"] += id in marks
-            seen["too short"] += len(row) < 4 and id in marks
+            seen[system, "filled" if id in wanted else "zero" if is_open else "kept"] += id in marks
+            seen["too short"] += len(row) < 4 and id in wanted
         separator, encoding = rng.choice(",;\t"), rng.choice(["utf-8", "utf-8-sig", "utf-16"])
         output = io.StringIO()
         options = {
@@ -292,9 +396,12 @@ def test_filling_changes_no_other_cell():
         export = read_export(text.encode(encoding))
         [column] = [column for column in export.columns if column.position == 3]
 
-        data, _ = fill(export, column, [graded(rounds, id) for id, rounds in marks.items()], 3)
+        filled = fill(export, column, [graded(rounds, id) for id, rounds in marks.items()], 3)
 
-        filled = csv.reader(io.StringIO(data.decode(encoding), newline=""), delimiter=separator)
-        assert [row + [""] * (len(header) - len(row)) for row in filled] == [header, *expected]
-        assert data[:3] == text.encode(encoding)[:3]
-    assert min(seen["too short"], *(seen[system, case] for system in LAYOUTS for case in ("kept", "filled"))) > 5
+        assert list(csv.reader(io.StringIO(filled.data.decode(encoding), newline=""), delimiter=separator)) == expected
+        assert {item.id: item.rounds for item in filled.outcomes if not item.reason} == wanted
+        assert {item.id for item in filled.outcomes} == set(marks)
+        assert filled.without_file == without_file
+        assert filled.data.decode(encoding).encode(encoding) == filled.data  # It has the byte order mark, if any.
+    cases = [(system, case) for system in LAYOUTS for case in ("kept", "filled", "zero")]
+    assert min(seen[case] for case in ["too short", *cases]) > 5

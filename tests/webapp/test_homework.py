@@ -21,7 +21,9 @@ from lessons.catalog import excerpts
 from tests.homework_files import make_zip
 from webapp import cli
 from webapp.cli import grading, homework
-from webapp.homework.grades import Grade, finish_grade, write_csv
+from webapp.homework.grades import Grade, finish_grade, start_grade, write_csv
+from webapp.homework.lms_names import Student
+from webapp.homework.submissions import Submission
 
 
 def version(name):
@@ -245,10 +247,16 @@ def test_a_check_can_report_only_a_status_a_count_and_text():
     )
 
 
-def test_an_unchecked_row_has_no_count_that_could_pass_for_a_mark():
-    rows = csv.DictReader(io.StringIO(write_csv([Grade("a.py"), Grade("b.py", "failed")]).decode("utf-8-sig")))
+def test_work_that_was_never_checked_has_no_count_that_could_pass_for_a_mark(capsys):
+    submissions = [{"source": ""}, {"instead": ("essay.pdf",)}, {"problem": "it isn't UTF-8 text"}]
+    grades = [start_grade(Submission("a.py", Student("ada", "31"), **fields)) for fields in submissions]
+    grades += [Grade("b.py", "failed"), Grade("c.py", "error")]
 
-    assert [row["rounds_passed"] for row in rows] == ["", "0"]
+    rows = csv.DictReader(io.StringIO(write_csv(grades).decode("utf-8-sig")))
+    homework.print_table(grades)
+
+    assert [row["rounds_passed"] for row in rows] == ["", "", "", "0", "0"]
+    assert ["0" in line for line in capsys.readouterr().out.splitlines()[1:6]] == [False, False, False, True, True]
 
 
 def test_the_command_points_graders_to_the_page(capsys):

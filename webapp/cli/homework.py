@@ -79,7 +79,8 @@ def print_table(grades: Sequence[Grade]) -> None:
     for grade in grades:
         copy = f"This is our {grade.published}." if grade.published else ""
         details = f"{grade.headline} {copy}".strip()
-        rows.append((_printable(grade.path), grade.status, str(grade.rounds_passed), _printable(details)))
+        rounds_passed = str(grade.rounds_passed) if grade.was_checked else ""
+        rows.append((_printable(grade.path), grade.status, rounds_passed, _printable(details)))
     width = max(len(row[0]) for row in rows)
     for path, status, rounds_passed, details in rows:
         print(f"{path:{width}}  {status:7}  {rounds_passed:13}  {details}".rstrip())

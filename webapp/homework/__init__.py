@@ -7,8 +7,8 @@ Only `checking` runs a student's code, in a process or a sandbox of its own. The
     submissions   decides what gets a row, and names the rows
     checking      checks one file
     grades        makes a row from what a check reported, and writes the CSV
-    sheets        reads a CSV file, and replaces some of its cells
-    exports       finds the students and the assignments in a gradebook's export
-    gradebook     decides each student's mark, and fills the export
+    sheets        reads a CSV file
+    exports       finds the students and the assignments in a gradebook's export, and writes the file to import
+    gradebook     decides each student's mark
     page          the functions that the page's scripts call
 """

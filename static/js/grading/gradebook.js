@@ -10,6 +10,7 @@ import { fillExport, readExport } from "./clerk.js";
 /** @import { Grading } from "./saved-rows.js" */
 
 const byId = (/** @type {string} */ id) => document.getElementById(id);
+const count = (/** @type {number} */ n, /** @type {string} */ noun) => `${n} ${noun}${n === 1 ? "" : "s"}`;
 const input = /** @type {HTMLInputElement} */ (byId("export"));
 const columnField = /** @type {HTMLSelectElement} */ (byId("gradebook-column"));
 
@@ -55,7 +56,7 @@ export async function chooseExport(file) {
   byId("gradebook-reading").hidden = false; // Python may have to start first.
   announce(byId("gradebook-reading").textContent);
   try {
-    const next = await readExport(file);
+    const next = await readExport(file, grading);
     if (reading !== readings) return;
     showExport(next);
     columnField.focus();
@@ -80,14 +81,14 @@ async function fill() {
   fillings += 1;
   const filling = fillings;
   filled = null;
-  showOutcomes([]);
+  showOutcomes([], 0);
   byId("gradebook-problem").hidden = true;
   if (!grading || !chosen || !columnField.value) return;
   try {
-    const { file, outcomes } = await fillExport(chosen, Number(columnField.value), grading);
+    const { file, outcomes, withoutFile } = await fillExport(chosen, Number(columnField.value), grading);
     if (filling !== fillings) return;
     filled = file;
-    showOutcomes(outcomes);
+    showOutcomes(outcomes, withoutFile);
     byId("gradebook").scrollIntoView({ block: "nearest" });
     announce(byId("gradebook-summary").textContent);
   } catch (error) {
@@ -101,17 +102,18 @@ function showProblem(error) {
   byId("gradebook-problem").scrollIntoView({ block: "nearest" });
 }
 
-/** @param {Outcome[]} outcomes */
-function showOutcomes(outcomes) {
+/** @type {(outcomes: Outcome[], withoutFile: number) => void} */
+function showOutcomes(outcomes, withoutFile) {
   const left = outcomes.filter((outcome) => outcome.reason);
   const marked = outcomes.filter((outcome) => !outcome.reason);
   showList("gradebook-left", left);
   showList("gradebook-marks", marked);
   byId("gradebook-result").hidden = outcomes.length === 0;
   byId("download-gradebook").hidden = marked.length === 0;
-  const marks = marked.length === 1 ? "1 student gets a mark" : `${marked.length} students get a mark`;
-  const rest = left.length ? `, and ${left.length} ${left.length === 1 ? "is" : "are"} left for you` : "";
-  byId("gradebook-summary").textContent = `${marks}${rest}. No other cell changes.`;
+  byId("gradebook-groups").hidden = chosen?.system !== "Canvas";
+  const marks = marked.length ? `The filled gradebook has ${count(marked.length, "mark")}` : "Nobody gets a mark";
+  const rest = `${count(left.length, "student")} for you, and ${count(withoutFile, "open cell")} with no file`;
+  byId("gradebook-summary").textContent = `${marks}. That leaves ${rest}.`;
 }
 
 /** @type {(id: string, outcomes: Outcome[]) => void} */

@@ -6,6 +6,7 @@ import { findBest } from "./marks.js";
 
 /** @import { Grading, Row } from "./saved-rows.js" */
 
+const UNREADABLE = "The file can't be read"; // as in webapp/homework/grades.py
 const STATUSES = {
   unchecked: { label: "Not checked", tone: "" },
   passed: { label: "Passed", tone: "good" },
@@ -35,7 +36,7 @@ export function showRow({ rows, lastRound }, index, activity) {
   const element = body.rows[index];
   const field = (/** @type {string} */ name) => element.querySelector(`[data-field=${name}]`);
   const { label, tone } = STATUSES[grade.status];
-  const hasVerdict = grade.status !== "unchecked" && grade.status !== "skipped";
+  const hasVerdict = !["unchecked", "skipped"].includes(grade.status) && !grade.headline.startsWith(UNREADABLE);
   element.dataset.status = grade.status;
   field("student").textContent = grade.student;
   field("path").textContent = grade.path === grade.student ? "" : grade.path;
