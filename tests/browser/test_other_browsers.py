@@ -259,6 +259,23 @@ def test_learner_fails_and_then_passes_every_round_of_build_it(driver, server):
             find(driver, "#stage .diagram svg")
 
 
+def test_a_pass_is_chosen_by_keyboard_and_put_in_the_editor(driver, server):
+    from selenium.webdriver import ActionChains, Keys
+
+    driver.get(f"{server.url}/healthz")
+    driver.execute_script("localStorage.setItem('queue-lab:draft:passed/build-1/ada/1700000000000.py', 'mine = 1')")
+    driver.get(f"{server.url}/build")
+    find(driver, ".code-editor")
+    find(driver, "[data-testid=download-code]").click()
+
+    ActionChains(driver).send_keys(Keys.ARROW_DOWN).perform()
+    assert find(driver, "[data-testid=pass-preview]").text == "mine = 1"
+    find(driver, "[data-answer=restore]").click()
+
+    assert find(driver, "[data-area]").get_property("value") == "mine = 1"
+    assert not find(driver, "[data-testid=pass-question]").is_displayed()
+
+
 def test_changed_code_is_checked_by_a_python_that_starts_from_a_snapshot(driver, server):
     draft = ("queue-lab:draft:build-it/checkout.py", excerpts.read_source(f"build_it/versions/{ROUNDS[0].solution}.py"))
     driver.get(f"{server.url}/healthz")

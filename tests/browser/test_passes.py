@@ -2,18 +2,23 @@
 
 import itertools
 import json
+import re
 
+import browser_helpers
 import pytest
-from browser_helpers import PYTHON_TIMEOUT_MS, run_code, run_code_and_edit_it, write_code
+from browser_helpers import PHONE, PYTHON_TIMEOUT_MS, run_code, run_code_and_edit_it, write_code
 from playwright.sync_api import expect
-from saving_helpers import delete_progress, export_file, import_file, open_tab, saved, use_working_start
+from saving_helpers import delete_progress, export_file, import_file, open_tab, saved
 
 from lessons.build_it.rounds import ROUNDS
 from lessons.catalog import exercises
 from lessons.catalog.excerpts import read_source
+from tests.webapp.classroom.rooms.test_two_releases import unpack_release
 
 SOLUTIONS = {round.number: read_source(f"build_it/versions/{round.solution}.py") for round in ROUNDS}
 ROUND_1 = "/build?round=1"
+RELEASE_0_4_0 = "0de34a69"
+RESTORE = "Restore the code that passed"
 
 
 def button(page, name):
@@ -25,21 +30,41 @@ def pass_with(page, code):
     run_code(page)
 
 
-def download(page, name="Download"):
+def sign(round, name):
+    """Return a learner's own solution to a round."""
+    return f"{SOLUTIONS[round]}NAME = {name!r}\n"
+
+
+def read_list(page, opener="Download"):
+    """Open the list, choose each row in turn and close it again. Return each row's title and code."""
+    button(page, opener).click()
+    dialog = page.get_by_test_id("pass-question")
+    expect(dialog).to_be_visible()
+    rows = dialog.locator("label").all()
+    expect(dialog.locator(":checked")).to_have_count(1 if len(rows) == 1 else 0)
+    shown = []
+    for row in rows:
+        row.click()
+        shown.append((row.locator("span").text_content(), page.get_by_test_id("pass-preview").text_content()))
+    button(page, "Cancel").click()
+    return shown
+
+
+def choose(page, index, opener="Download"):
+    button(page, opener).click()
+    page.get_by_test_id("pass-question").get_by_role("radio").nth(index).check()
+
+
+def download(page, index):
+    choose(page, index)
+    return read_download(page, button(page, "Download this code").click)
+
+
+def read_download(page, press):
     with page.expect_download() as download:
-        button(page, name).click()
+        press()
     assert download.value.suggested_filename == "checkout.py"
     return download.value.path().read_text(encoding="utf-8")
-
-
-def preview_all(page, label="Code that passed", preview="Preview of the code that passed"):
-    """Choose each entry of the open list in turn, and return the code that it shows."""
-    select = page.get_by_role("combobox", name=label)
-    shown = []
-    for index in range(select.locator("option").count()):
-        select.select_option(index=index)
-        shown.append(page.get_by_role("group", name=preview).text_content())
-    return shown
 
 
 def passes_on_server(page):
@@ -55,81 +80,96 @@ def import_pass(page, text):
 
 def test_a_pass_is_handed_in_after_the_next_round_breaks_it_and_the_storage_is_cleared(visit, violations):
     page, _ = visit()
-    mine = f"{SOLUTIONS[3]}MINE = '₦'\n"
+    mine = sign(3, "₦")
+    rows = [("In the editor: not known to pass", "broken("), ("Passed round 3", mine)]
     page.goto("/build?round=3")
     pass_with(page, mine)
     expect(page.get_by_test_id("pass-notice")).to_be_hidden()
     page.locator("#result").get_by_role("link", name="Round 4").click()
     expect(page.locator("#build-it")).to_have_attribute("data-round", "4")
     write_code(page, "broken(")
-    button(page, "Download").click()
-    assert download(page, "Download the code that passed round 3") == mine
+    expect(page.get_by_test_id("pass-notice")).to_be_hidden()
+    assert read_list(page) == rows
+    assert download(page, 1) == mine
+    expect(page.locator("textarea")).to_have_value("broken(")
     page.goto("/glossary")
     saved(page)
     page.evaluate("localStorage.clear()")
 
-    page.goto("/build?round=3")
-    expect(page.get_by_test_id("pass-notice")).to_contain_text("This isn't the code that passed round 3.")
-    assert violations(page) == []
-    button(page, "Download").click()
-    assert preview_all(page) == [mine]
-    assert violations(page) == []
-    assert download(page, "Download the code that passed round 3") == mine
-    button(page, "Download").click()
-    assert download(page, "Download the editor's code") == "broken("
-
     page.goto("/build?round=2")  # This round has no pass of its own.
-    button(page, "Restore the code that passed").click()
-    assert preview_all(page) == [mine]
-    button(page, "Replace").click()
+    expect(page.get_by_test_id("pass-notice")).to_contain_text("This isn't the code that passed round 2.")
+    assert violations(page) == []
+    assert read_list(page) == read_list(page, RESTORE) == rows
+    assert download(page, 0) == "broken("
+
+    choose(page, 1, RESTORE)
+    assert violations(page) == []
+    button(page, "Put it in the editor").click()
     expect(page.get_by_test_id("pass-notice")).to_be_hidden()
-    assert download(page) == mine
+    assert read_list(page) == [("In the editor: passed round 3", mine)]
     button(page, "Restore draft").click()
     button(page, "Replace").click()
     expect(page.locator("textarea")).to_have_value("broken(")
 
-    use_working_start(page, 4)
-    page.goto("/build?round=3")
-    pass_with(page, f"# Ada Obi\n{SOLUTIONS[3]}")  # The grader would call this a copy of our code.
-    button(page, "Download").click()
-    expect(button(page, "Download the editor's code (passed round 3)")).to_be_visible()
-    assert download(page, "Download the code that passed round 3") == mine
-    assert passes_on_server(page) == [mine]
 
-
-def test_with_one_cookie_a_replaced_pass_is_labeled_and_partial_credit_is_handed_in(visit):
+def test_partial_credit_is_handed_in_by_keyboard(visit):
     page, _ = visit()
-    first, second = (f"{SOLUTIONS[1]}NAME = {name!r}\n" for name in ("first", "second"))
-    page.goto(ROUND_1)
-    for code in (SOLUTIONS[1], first, second):
-        pass_with(page, code)
+    page.goto("/build?round=2")
+    pass_with(page, sign(2, "Ada"))
     page.goto("/build?round=3")
     write_code(page, "broken(")
-    button(page, "Download").click()
-    assert download(page, "Download the code that passed round 1") == second
+    button(page, "Download").press("Enter")
+    expect(button(page, "Download this code")).to_be_disabled()
+    expect(page.get_by_test_id("pass-preview")).to_have_text("Choose a version to see its code.")
+    expect(page.get_by_role("dialog", name="2 versions")).to_be_visible()
+    page.keyboard.press("Escape")
+    expect(button(page, "Download")).to_be_focused()
 
-    button(page, "Restore draft").click()
-    expect(page.get_by_role("combobox", name="Earlier drafts").locator("option").first).to_contain_text(
-        "Passed round 1"
-    )
-    assert preview_all(page, "Earlier drafts", "Preview of the draft")[0] == first
+    for key in ("Enter", "ArrowDown", "Tab", "Tab"):
+        page.keyboard.press(key)
+
+    assert read_download(page, lambda: page.keyboard.press("Enter")) == sign(2, "Ada")
+    expect(page.locator("[data-status]:focus")).to_have_text("Downloaded the code (passed round 2).")
 
 
-def test_a_replaced_pass_is_shown_before_it_is_restored_even_if_it_is_the_only_draft(visit):
+def test_our_code_says_so_and_the_learners_own_is_still_handed_in(visit):
     page, _ = visit()
-    first, second = (f"{SOLUTIONS[1]}NAME = {name!r}\n" for name in ("first", "second"))
-    page.goto(ROUND_1)
-    for code in (first, second):
+    ours = f"# Ada Obi\n{SOLUTIONS[3]}"  # The grader would call this a copy of our code.
+    page.goto("/build?round=3")
+    assert read_list(page) == [("In the editor: not known to pass, a copy of our code", SOLUTIONS[2])]
+    pass_with(page, sign(3, "Ada"))
+    pass_with(page, ours)
+
+    expect(page.get_by_test_id("pass-notice")).to_contain_text("Other code has also passed round 3.")
+    assert read_list(page) == [
+        ("In the editor: passed round 3, a copy of our code", ours),
+        ("Passed round 3", sign(3, "Ada")),
+    ]
+    assert download(page, 1) == sign(3, "Ada")
+    assert passes_on_server(page) == [sign(3, "Ada"), ours]
+
+
+def test_two_students_with_one_cookie_each_hand_in_their_own_code_on_a_phone(visit):
+    page, _ = visit(viewport=PHONE, has_touch=True, is_mobile=True)
+    ada, bola = sign(3, "Ada"), sign(3, "Bola")
+    page.goto("/build?round=3")
+    for code in (ada, bola, ada):  # Checking Ada's again doesn't make it the newest.
         pass_with(page, code)
+    write_code(page, "broken(")
 
-    button(page, "Restore draft").click()
+    assert read_list(page)[1:] == [("Passed round 3", bola), ("Passed round 3", ada)]
+    assert (download(page, 1), download(page, 2)) == (bola, ada)
+    choose(page, 2)
+    dialog = page.get_by_test_id("pass-question")
+    expect(dialog.locator("small").last).to_contain_text(re.compile(r"\d:\d\d"))
+    for part in dialog.locator("small, pre, button").all():
+        expect(part).to_be_in_viewport(ratio=1)
 
-    assert preview_all(page, "Earlier drafts", "Preview of the draft") == [first]
 
-
-def test_two_learners_on_one_browser_each_keep_their_pass(visit):
+def test_two_learners_on_one_browser_see_the_same_list_and_the_server_keeps_them_apart(visit):
     page, _ = visit()
-    first, second = (f"{SOLUTIONS[1]}NAME = {name!r}\n" for name in ("first", "second"))
+    first, second = sign(1, "first"), sign(1, "second")
+    rows = [("In the editor: passed round 1", second), ("Passed round 1", first)]
     page.goto(ROUND_1)
     pass_with(page, first)
     saved(page)
@@ -137,18 +177,9 @@ def test_two_learners_on_one_browser_each_keep_their_pass(visit):
     page.context.clear_cookies()
 
     page.goto(ROUND_1)
-    assert passes_on_server(page) == []
-    write_code(page, "broken(")
-    expect(page.get_by_test_id("pass-notice")).to_contain_text("Code that may be someone else's has passed round 1.")
-    button(page, "Download").click()
-    expect(page.get_by_test_id("pass-question")).to_contain_text("The code below may be someone else's")
-    write_code(page, first)
-    run_code(page)  # The first learner's code is in the editor.
     pass_with(page, second)
     assert passes_on_server(page) == [second]
-    assert download(page) == second
-    button(page, "Restore the code that passed").click()
-    assert preview_all(page) == [first]
+    assert read_list(page) == rows
 
     page.goto("/glossary")
     saved(page)
@@ -156,15 +187,36 @@ def test_two_learners_on_one_browser_each_keep_their_pass(visit):
     page.context.add_cookies(cookies)
     page.goto(ROUND_1)
     assert passes_on_server(page) == [first]
-    expect(page.get_by_test_id("pass-notice")).to_contain_text("Other code has also passed round 1.")
-    button(page, "Download").click()
-    assert download(page, "Download the code that passed round 1") == first
-    button(page, "Download").click()
-    assert preview_all(page) == [first, second]
-    assert download(page, "Download the code that passed round 1") == second
+    assert read_list(page) == rows
 
 
-def test_an_exercise_keeps_the_text_that_was_checked_and_our_solution_does_not_replace_it(visit):
+def test_the_browser_keeps_the_pass_that_the_server_drops_for_a_sixth(visit):
+    page, _ = visit()
+    five = [f"number = {number}" for number in range(1, 6)]
+    for id, text in enumerate(five, 1):
+        page.request.post("/progress/code?editor=passed/build-1.py", form={"id": id, "text": text})
+    page.goto(ROUND_1)
+    pass_with(page, sign(1, "sixth"))
+    assert five[0] not in passes_on_server(page)
+
+    page.reload()
+
+    assert [code for _, code in read_list(page)] == [sign(1, "sixth"), *reversed(five)]
+
+
+def test_an_open_list_shows_a_pass_as_soon_as_its_check_ends(visit):
+    page, _ = visit()
+    page.goto(ROUND_1)
+    write_code(page, sign(1, "Ada"))
+
+    page.evaluate("for (const name of ['run', 'save-file']) document.querySelector(`[data-${name}]`).click()")
+
+    row = page.get_by_role("radio", name="In the editor: passed round 1")
+    expect(row).to_be_checked(timeout=PYTHON_TIMEOUT_MS)
+    assert read_download(page, button(page, "Download this code").click) == sign(1, "Ada")
+
+
+def test_an_exercise_keeps_each_text_that_was_checked(visit):
     page, _ = visit()
     solution = next(each.code.solution for each in exercises.exercises() if each.slug == "full-jitter")
     older, newer = f"{solution}# older\n", f"{solution}# newer\n"
@@ -177,33 +229,80 @@ def test_an_exercise_keeps_the_text_that_was_checked_and_our_solution_does_not_r
     pass_with(page, solution)
     pass_with(page, "fails = 1")
 
-    assert passes_on_server(page) == [newer]
-    button(page, "Restore the code that passed").click()
-    assert preview_all(page) == [newer]
-    button(page, "Replace").click()
+    assert passes_on_server(page) == [newer, older, solution]
+    assert read_list(page, RESTORE) == [
+        ("In the editor: not known to pass", "fails = 1"),
+        ("Passed this exercise, a copy of our code", solution),
+        ("Passed this exercise", newer),
+        ("Passed this exercise", older),
+    ]
+    choose(page, 2, RESTORE)
+    expect(button(page, "Download this code")).to_have_count(0)
+    button(page, "Put it in the editor").click()
     expect(page.locator("textarea")).to_have_value(newer)
-    button(page, "Restore draft").click()
-    assert older in preview_all(page, "Earlier drafts", "Preview of the draft")
 
 
-@pytest.mark.parametrize("url", [ROUND_1, "/build?round=2"])
-def test_download_says_first_that_a_tick_has_no_code(visit, url):
+def test_a_tick_without_code_does_not_say_that_the_editors_code_passed(visit):
     page, _ = visit()
     page.request.post("/progress/solved/build-1")
-    page.goto(url)
+    page.goto(ROUND_1)
     write_code(page, "mine = 1")
 
-    button(page, "Download").click()
+    assert read_list(page) == [("In the editor: not known to pass", "mine = 1")]
 
-    expect(page.get_by_test_id("pass-question")).to_contain_text("You passed round 1, but that code isn't stored")
-    page.keyboard.press("Enter")
-    expect(button(page, "Download")).to_be_focused()
-    expect(page.get_by_test_id("pass-question")).to_be_hidden()
-    page.keyboard.press("Enter")
-    page.keyboard.press("Escape")
-    expect(button(page, "Download")).to_be_focused()
-    page.keyboard.press("Enter")
-    assert download(page, "Download the editor's code") == "mine = 1"
+
+@pytest.mark.slow
+def test_this_release_and_0_4_0_read_each_others_passes(visit, server, tmp_path, monkeypatch):
+    def run_release(folder):
+        server.kill()
+        monkeypatch.setattr(browser_helpers, "ROOT", folder)
+        server.start()
+
+    def pass_three_times():
+        """Return what the browser has stored, and its progress file."""
+        page, _ = visit()
+        page.goto(ROUND_1)
+        for code in codes:
+            pass_with(page, code)
+        file = export_file(page)
+        saved(page)
+        return page.context.storage_state(), file
+
+    def open_each_store(state, file):
+        """Yield three browsers, which have the passes only in their storage, only on the server, and from a file."""
+        for kept in ("origins", "cookies", None):
+            page, _ = visit(storage_state={kept: state[kept]} if kept else None)
+            if not kept:
+                import_file(page, file)
+                expect(page.locator(".notice.good")).to_be_visible()
+            page.goto(ROUND_1)
+            write_code(page, "broken(")
+            yield page
+            page.close()
+
+    def read_old_list(page, opener, name):
+        button(page, opener).click()
+        select = page.get_by_role("combobox", name=name)
+        for index in range(select.locator("option").count()):
+            select.select_option(index=index)
+            yield select.locator("+ pre").text_content()
+
+    codes = [sign(1, name) for name in ("first", "second", "third")]
+    new, old = browser_helpers.ROOT, unpack_release(RELEASE_0_4_0, tmp_path)
+    from_new = pass_three_times()
+    try:
+        run_release(old)
+        from_old = pass_three_times()
+        for page in open_each_store(*from_new):
+            found = set(read_old_list(page, "Download", "Code that passed"))
+            if button(page, "Restore draft").is_visible():
+                found |= set(read_old_list(page, "Restore draft", "Earlier drafts"))
+            assert found == set(codes)
+    finally:
+        run_release(new)
+
+    for page in open_each_store(*from_old):
+        assert read_list(page)[1:] == [("Passed round 1", code) for code in reversed(codes)]
 
 
 def test_imported_passes_are_all_kept_and_exported_but_not_sent_and_go_with_the_progress(visit):
@@ -217,10 +316,10 @@ def test_imported_passes_are_all_kept_and_exported_but_not_sent_and_go_with_the_
     )
 
     elsewhere.goto(ROUND_1)
-    button(elsewhere, "Restore the code that passed").click()
-    assert preview_all(elsewhere) == ["first = 1", "second = 1"]
+    assert read_list(elsewhere, RESTORE)[1:] == [("Passed round 1", "first = 1"), ("Passed round 1", "second = 1")]
     assert passes_on_server(elsewhere) == []
 
+    button(elsewhere, RESTORE).click()
     delete_progress(open_tab(elsewhere, "/glossary"))
     expect(elsewhere.get_by_test_id("pass-question")).to_be_hidden()
     expect(elsewhere.get_by_test_id("pass-notice")).to_be_hidden()
@@ -238,8 +337,7 @@ def test_a_pass_lasts_without_storage(visit):
     page.reload()
     write_code(page, "broken(")
 
-    button(page, "Download").click()
-    assert download(page, "Download the code that passed round 1") == mine
+    assert download(page, 1) == mine
 
 
 def test_enter_and_tab_indent_as_the_code_does(visit):

@@ -22,6 +22,16 @@ test("imported code never replaces different code, and a repeat changes nothing"
   assert.deepEqual(mergeHistories(merged, history("theirs", "a", "b"), NOW), merged);
 });
 
+test("an imported draft that passed keeps its highest round, even if this browser has the same text", () => {
+  const draft = (passed) => ({ text: null, earlier: [{ text: "a", at: NOW, passed }] });
+  for (const mine of [history(null, "a"), draft("round 1")]) {
+    assert.deepEqual(mergeHistories(mine, draft("round 2"), NOW), draft("round 2"));
+  }
+  for (const imported of [history(null, "a"), draft("round 1")]) {
+    assert.deepEqual(mergeHistories(draft("round 2"), imported, NOW), draft("round 2"));
+  }
+});
+
 test("the server's code opens only without a draft or a Reset, and is otherwise set aside", () => {
   const saved = history("saved", "a");
   assert.deepEqual(mergeSaved(history(null), saved, true, NOW), saved);

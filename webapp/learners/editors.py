@@ -29,9 +29,9 @@ def describe_for_page(editor: str) -> dict[str, Any]:
         copies = identity.read(lambda learner: {name: learner.code.of_editor(name) for name in names}) or {}
     except DatabaseUnavailable:
         return description
-    drafts = copies.get(editor)
+    drafts = copies.get(editor, [])
     return description | {
-        "saved": export_drafts(editor, copies),
+        "saved": export_drafts(editor, drafts),
         "savedId": drafts[0].id if drafts else None,
         "savedPasses": export_passes(copies, identity.owner()),
     }
@@ -82,12 +82,15 @@ def _plan(learner: Learner, editor: str, copy: CodeCopy) -> tuple[list[CodeCopy]
         if saved.id == copy.id and _is_repeat_or_late(copy, saved):
             return before, 0
     others = [saved for saved in before if saved.id != copy.id and saved.text != copy.text]
-    after = [copy, *others][:MAX_COPIES_PER_EDITOR]
+    after = [copy, *others]
+    if passes.is_pass(editor):  # Our code goes last, so that it never displaces the learner's.
+        after.sort(key=lambda each: each.id.endswith(passes.PUBLISHED_SUFFIX))
+    after = after[:MAX_COPIES_PER_EDITOR]
     growth = _count_bytes(after) - _count_bytes(before)
     if growth <= 0 or learner.code.total_bytes() + growth <= MAX_BYTES_PER_LEARNER:
         return after, growth
     if passes.is_pass(editor):  # Drafts can't take a pass's room, and one pass for each task adds little.
-        return [copy], copy.size_bytes - _count_bytes(before)
+        return ([copy], copy.size_bytes - _count_bytes(before)) if after[0] is copy else (before, 0)
     limit = f"{MAX_BYTES_PER_LEARNER:,} bytes"
     raise UnprocessableEntity(f"{ONLY_IN_BROWSER}, because the server keeps at most {limit} of it.")
 
