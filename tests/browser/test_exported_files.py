@@ -181,6 +181,7 @@ def test_a_plans_file_shows_its_slides_images_answers_and_runs(options, export, 
     expect(screen).to_contain_text("<!--<script></script><script>alert(1)</script>")
     page.keyboard.press("n")
     expect(page.locator("#notes-panel")).to_contain_text("Only the speaker reads this.")
+    expect(page.get_by_text("Notes window")).to_have_count(0)
 
     page.keyboard.press("g")
     page.get_by_role("link", name="Acks").click()

@@ -79,6 +79,34 @@ def test_it_survives_reloads_and_ignores_another_presentation(open_page):
     expect(other.locator("#notes-panel")).to_contain_text(FIRST_SLIDE_NOTE)
 
 
+def test_a_reloaded_presentation_never_shows_notes_even_if_the_notes_window_has_no_timers(open_page):
+    page = open_page(FIRST_RUN)
+    notes = open_notes(page)
+    notes.add_init_script("window.setInterval = () => {}")
+    notes.reload()
+    page.add_init_script("addEventListener('message', () => { window.hasHeard = true; })")
+    page.reload()
+    page.wait_for_function("() => window.hasHeard")
+    requested = []
+    page.on("request", lambda request: requested.append(request.url))
+
+    page.keyboard.press("n")
+    page.keyboard.press("PageDown")
+
+    expect_screen(page, 4)
+    assert not any("panel=notes" in url for url in requested)
+
+
+def test_the_button_brings_back_a_notes_window_that_was_used_for_another_page(open_page):
+    page = open_page(FIRST_RUN)
+    notes = open_notes(page)
+    notes.goto("/glossary")
+
+    page.get_by_role("link", name="Notes window").click()
+
+    expect(notes.get_by_text(FIRST_RUN_NOTE)).to_be_visible()
+
+
 def test_it_blanks_the_screen_and_takes_over_a_run(open_page):
     page = open_page(FIRST_RUN)
     notes = open_notes(page)
@@ -91,6 +119,7 @@ def test_it_blanks_the_screen_and_takes_over_a_run(open_page):
 
     notes.keyboard.press("w")
     expect(page.locator("#detour iframe")).to_be_visible()
+    expect(notes.get_by_role("status")).to_contain_text("You have taken over the run")
     step = page.frame_locator("#detour iframe").locator("#step-number")
     first = int(step.inner_text())
     notes.keyboard.press("PageDown")

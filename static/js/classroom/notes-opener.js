@@ -22,7 +22,9 @@ export function withoutPrivateNotes(address) {
  */
 export function showNotesWindow(click) {
   const { href } = /** @type {HTMLAnchorElement} */ (document.getElementById("open-notes"));
-  if (!isNotesOpen()) notes = window.open(href, "_blank", "popup,width=760,height=560");
+  // An open window may have been used for another page, so it's loaded again.
+  if (isNotesOpen()) notes.location.replace(href);
+  else notes = window.open(href, "_blank", "popup,width=760,height=560");
   if (!notes) return; // The pop-up was blocked, so the link opens a tab.
   click.preventDefault();
   notes.focus();
@@ -41,4 +43,6 @@ export function watchNotesWindow(whileOpen, onShortcut) {
     whileOpen();
     if (data.shortcut) onShortcut(data.shortcut);
   });
+  // After a reload, the Notes window must report at once, but its timer is slow if it's a hidden tab.
+  new BroadcastChannel("presentation loaded").postMessage(null);
 }
