@@ -29,9 +29,8 @@ KEY_LIFETIME = timedelta(hours=23)  # a little less than your provider remembers
 class Declined(Exception):
     """A card client raises this if it is certain that its call charged nothing.
 
-    Stripe repeats a decline under the same key, so paying again needs a new order ID.
-    Give the cart one only if `is_safe_to_replace` returns True. Otherwise, an earlier
-    call may have charged the card, so keep the ID and resolve that charge first.
+    Stripe repeats a decline under the same key for at least 24 hours. Don't work around
+    that with a new order ID, because another click may have charged the old one.
     """
 
 
@@ -50,21 +49,6 @@ def charge_attempt(db: DB, order_id: int) -> Iterator[None]:
         delete = "DELETE FROM charge_attempts WHERE order_id = %s AND id = %s"
         db.execute(delete, (order_id, id))
         raise
-
-
-def is_safe_to_replace(db: DB, order_id: int) -> bool:
-    """Return whether a saved order is unpaid and has no unfinished charge.
-
-    Ask after `pay` raises Declined, or while no `pay` can be running for the order.
-    A hosted checkout's charges aren't recorded.
-    """
-    # This is one query because a payment deletes the order's attempts. If another click
-    # paid between two queries, the order could seem both unpaid and free of attempts.
-    query = """
-        SELECT 1 FROM orders LEFT JOIN charge_attempts USING (order_id)
-        WHERE order_id = %s AND status = 'unpaid' AND charge_attempts.id IS NULL
-    """
-    return db.execute(query, (order_id,)).fetchone() is not None
 
 
 def has_old(db: DB, order_id: int) -> bool:

@@ -2,12 +2,12 @@
 
 import re
 from concurrent.futures import ThreadPoolExecutor
-from unittest.mock import Mock, call
 
 import pytest
 
 from lessons.catalog.excerpts import read_source
 from lessons.take_home_postgres import orders, outbox, shop
+from tests.lessons.take_home_postgres import carts
 
 README = read_source("take_home_postgres/README.md")
 CODE = re.search(r"## Take real payments.+?```python\n(.+?)```", README, re.DOTALL)[1]
@@ -19,24 +19,31 @@ SESSION = {
     "amount_total": 2_042_500,
     "metadata": {"order_id": "1001", "customer_id": "7"},
 }
+FULL_CART = (2_042_500, 1001, "cs_1")
+EMPTY_CART = (0, None, None)
 
 
 @pytest.fixture
 def db(open_db):
     db = open_db()
-    db.execute(shop.SCHEMA)
+    db.execute(shop.SCHEMA + carts.SCHEMA)
+    db.execute("INSERT INTO carts VALUES (7, %s, %s, %s)", FULL_CART)
     orders.save_if_new(db, ORDER)
     return db
 
 
 def deliver(db, type="checkout.session.completed", **changes):
-    """Run the handler, and return the calls that it made to the functions that the reader fills in."""
     names = {}
-    own = Mock()
-    exec(CODE.replace("from shop.", "from lessons.take_home_postgres."), names)
-    names.update(empty_cart=own.empty_cart, report_failed_payment=own.report_failed_payment)
+    exec(carts.fill_in(CODE).replace("from shop.", "from lessons.take_home_postgres."), names)
     names["handle_verified_event"](db, {"type": type, "data": {"object": SESSION | changes}})
-    return own.mock_calls
+
+
+def cart(db):
+    return db.execute("SELECT total_kobo, order_id, session_id FROM carts").fetchone()
+
+
+def failed_payments(db):
+    return [order_id for (order_id,) in db.execute("SELECT order_id FROM failed_payments")]
 
 
 def events(db):
@@ -54,7 +61,7 @@ def test_events_that_come_at_once_ship_once(db, open_db):
     with ThreadPoolExecutor(8) as pool:
         list(pool.map(deliver, [open_db() for _ in range(8)]))
 
-    assert events(db) == [ORDER]
+    assert (events(db), cart(db)) == ([ORDER], EMPTY_CART)
 
 
 def test_event_that_comes_again_after_the_outbox_is_cleaned_ships_nothing(db):
@@ -81,17 +88,31 @@ def test_delayed_payment_ships_when_it_succeeds_even_if_its_first_event_comes_la
 
 @pytest.mark.parametrize("payment_status", ["paid", "unpaid"])
 def test_cart_is_emptied_when_its_session_completes_so_that_it_cannot_be_paid_for_again(db, payment_status):
-    assert deliver(db, payment_status=payment_status) == [call.empty_cart(db, 1001)]
+    deliver(db, payment_status=payment_status)
+
+    assert (cart(db), failed_payments(db)) == (EMPTY_CART, [])
+
+
+def test_late_event_leaves_the_customers_next_cart_alone(db):
+    deliver(db, payment_status="unpaid")
+    db.execute("UPDATE carts SET total_kobo = 500, order_id = 1002, session_id = 'cs_2'")
+
+    deliver(db, "checkout.session.async_payment_succeeded")
+
+    assert (events(db), cart(db)) == ([ORDER], (500, 1002, "cs_2"))
 
 
 def test_cart_is_kept_when_its_session_expires(db):
-    assert deliver(db, "checkout.session.expired", payment_status="unpaid") == []
+    deliver(db, "checkout.session.expired", payment_status="unpaid")
+
+    assert (cart(db), failed_payments(db)) == (FULL_CART, [])
 
 
 def test_delayed_payment_that_fails_is_reported_and_ships_nothing(db):
-    calls = deliver(db, "checkout.session.async_payment_failed", payment_status="unpaid")
+    for _ in range(2):
+        deliver(db, "checkout.session.async_payment_failed", payment_status="unpaid")
 
-    assert calls == [call.empty_cart(db, 1001), call.report_failed_payment(db, 1001)]
+    assert (cart(db), failed_payments(db)) == (EMPTY_CART, [1001])
     assert (events(db), orders.is_paid(db, ORDER)) == ([], False)
 
 
