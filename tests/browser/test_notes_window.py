@@ -170,6 +170,30 @@ def test_it_hides_outdated_notes_until_a_failed_request_succeeds(open_page):
     expect(notes.get_by_text(FIRST_RUN_NOTE)).to_be_visible()
 
 
+def test_it_repeats_the_presentations_error(open_page):
+    page = open_page(FIRST_RUN, errors=("502",), intercept=True)
+    notes = open_notes(page)
+    page.route("**/present?*", lambda route: route.fulfill(status=502, body=""))
+
+    notes.keyboard.press("PageDown")
+
+    expect(notes.get_by_role("status")).to_contain_text("Can't reach the server")
+
+
+def test_a_reload_of_the_presentation_brings_edited_notes(open_page):
+    page = open_page(FIRST_RUN, intercept=True)
+    notes = open_notes(page)
+    notes.add_init_script("window.setInterval = () => {}")
+    notes.reload()
+    expect(notes.get_by_text(FIRST_RUN_NOTE)).to_be_visible()
+    edited = page.request.get(f"{FIRST_RUN}&panel=notes").text().replace(FIRST_RUN_NOTE, "An edited note")
+    notes.route("**/*panel=notes", lambda route: route.fulfill(body=edited))
+
+    page.reload()
+
+    expect(notes.get_by_text("An edited note")).to_be_visible()
+
+
 def test_a_blocked_pop_up_opens_as_a_tab(open_page):
     page = open_page(f"{FIRST_RUN}&panel=notes")
     page.evaluate("() => { window.open = () => null; }")

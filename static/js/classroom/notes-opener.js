@@ -24,7 +24,7 @@ export function showNotesWindow(click) {
   const { href } = /** @type {HTMLAnchorElement} */ (document.getElementById("open-notes"));
   // An open window may have been used for another page, so it's loaded again.
   if (isNotesOpen()) notes.location.replace(href);
-  else notes = window.open(href, "_blank", "popup,width=760,height=560");
+  else notes = window.open(href, "_blank", "popup,width=900,height=720");
   if (!notes) return; // The pop-up was blocked, so the link opens a tab.
   click.preventDefault();
   notes.focus();
