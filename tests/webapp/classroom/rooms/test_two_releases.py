@@ -14,7 +14,7 @@ from tests.tiers import skip_or_fail
 from tests.webapp.classroom.rooms.test_class_updates import NEW, OTHER_QUESTION, QUESTION, WELCOME, write
 from tests.webapp.classroom.rooms.test_processes import Server
 
-PREVIOUS_RELEASE = "d5954652"
+PREVIOUS_RELEASE = "0de34a69"
 ROOT = Path(__file__).resolve().parents[4]
 PLAN_URL = f"/teach/plans/{'a' * 32}"
 
