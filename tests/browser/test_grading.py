@@ -2,6 +2,8 @@
 
 import csv
 import io
+import json
+import re
 import subprocess
 import sys
 
@@ -122,7 +124,7 @@ def test_an_export_gets_its_marks_and_follows_the_rounds_that_are_set(open_page,
     page.evaluate(DROP, {"roster.csv": "name,email\nAda,ada@example.com\n"})
     expect(page.get_by_test_id("announcer")).to_contain_text("Reading the export…")
     expect(page.get_by_test_id("gradebook-problem")).to_contain_text("roster.csv can't be filled")
-    expect(page.get_by_test_id("gradebook-problem")).to_contain_text("Export Canvas's gradebook")
+    expect(page.get_by_test_id("gradebook-problem")).to_contain_text("turn on Offline grading worksheet")
     with page.expect_file_chooser() as chooser:
         page.get_by_role("button", name="Choose the export").click()
     chooser.value.set_files(tmp_path / "marks.csv")
@@ -134,10 +136,12 @@ def test_an_export_gets_its_marks_and_follows_the_rounds_that_are_set(open_page,
     expect(page.get_by_role("button", name="Download the filled gradebook")).to_be_in_viewport()
 
     expect(page.get_by_test_id("gradebook-summary")).to_have_text(
-        "The filled gradebook has 1 mark. That leaves 2 students for you, and 1 open cell with no file."
+        "The filled gradebook has 1 mark. That leaves 2 students for you. Open cells that no file matched: 1."
     )
-    expect(page.get_by_text("Enter zeros by hand after the import")).to_be_visible()
-    expect(page.get_by_text("one member's mark to the whole group")).to_be_visible()
+    expect(page.locator("#gradebook")).to_contain_text(
+        re.compile("no file matched: 1.*to the whole group.*Enter zeros by hand.*left for you", re.DOTALL),
+        use_inner_text=True,
+    )
     expect(page.get_by_test_id("gradebook-marks").get_by_role("row").last).to_have_text("obiada (31)Obi, Adá2")
     expect(page.get_by_test_id("gradebook-left").locator("tbody tr")).to_contain_text(
         ["the same as our solution to round 1", "<b>Ojo</b>, Bola"]
@@ -159,6 +163,17 @@ def test_an_export_gets_its_marks_and_follows_the_rounds_that_are_set(open_page,
     page.get_by_role("button", name="Clear").click()
     expect(page.locator("#gradebook")).to_be_hidden()
     expect(page.locator("#gradebook")).not_to_contain_text("Adá")
+
+
+def test_a_file_that_says_it_is_unreadable_still_shows_its_rounds(open_page):
+    page = open_page(URL)
+    grade = {"path": "a.py", "status": "passed", "rounds_passed": 3, "headline": "The file can't be read"}
+    grading = json.dumps({"rows": [{"grade": grade}], "otherFiles": [], "lastRound": 3})
+    page.evaluate("text => sessionStorage.setItem(`grading:${location.pathname}:grades`, text)", grading)
+
+    page.reload()
+
+    expect(page.locator("[data-field=rounds]")).to_have_text("3 of 3")
 
 
 def test_grading_can_be_stopped_and_a_file_that_hangs_or_crashes_gets_its_row(open_page):

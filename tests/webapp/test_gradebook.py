@@ -5,7 +5,6 @@ import io
 import json
 import random
 from collections import Counter
-from dataclasses import asdict
 from types import SimpleNamespace
 
 import pytest
@@ -13,7 +12,7 @@ import pytest
 from webapp.homework import page
 from webapp.homework.exports import read_export
 from webapp.homework.gradebook import CannotFill, GradedFile, fill
-from webapp.homework.grades import Grade, start_grade, write_csv
+from webapp.homework.grades import Grade, finish_grade, start_grade, write_csv
 from webapp.homework.lms_names import Student
 from webapp.homework.sheets import UnreadableSheet
 from webapp.homework.submissions import Submission
@@ -53,10 +52,9 @@ def fill_last(text, *files, last_round=3, encoding="utf-8"):
     return data.decode(encoding).splitlines()[1:], outcomes
 
 
-def refuse(data, path):
-    """Return what the page says about an export, after it has graded a file with this path."""
-    rows = json.dumps([{"grade": asdict(graded(3, path=path).grade)}])
-    return json.loads(page.list_columns("export.csv", SimpleNamespace(to_bytes=lambda: data), rows))["problem"]
+def refuse(data):
+    """Return what the page says about an export."""
+    return json.loads(page.list_columns("export.csv", SimpleNamespace(to_bytes=lambda: data)))["problem"]
 
 
 @pytest.mark.parametrize(
@@ -247,6 +245,13 @@ def test_a_mark_is_the_most_rounds_unless_there_is_doubt(files, rounds, reason):
         assert reason in outcome.reason
 
 
+def test_a_check_cannot_pass_its_file_off_as_unreadable():
+    result = json.dumps(["passed", 3, UNREADABLE.grade.headline, ""])
+    grade = finish_grade(Grade("a.py", student="ada", id="31"), [result], "", [1, 2, 3])
+
+    assert fill_last(CANVAS, GradedFile(grade))[0] == ['"Obi, Ada",31,32,A,3']
+
+
 def test_an_id_with_no_row_or_with_two_is_listed():
     text = CANVAS + '"Eze, Chi",31,,A,,,,\n'
 
@@ -265,15 +270,16 @@ def test_if_nobody_matches_the_message_has_both_kinds_of_id():
 
 
 @pytest.mark.parametrize(
-    ("text", "file", "step"),
+    ("text", "file"),
     [
-        (CANVAS, graded(3, "kim"), "download from Canvas, without renaming"),
-        (CANVAS, graded(3, "anon_x1", path="anon_x1_4207_a.py"), "enter the marks by hand"),
-        (MOODLE, graded(3, "7", path="Team A_7_assignsubmission_file/a.py"), "enter the marks by hand"),
+        (CANVAS, graded(3, "obiada_31_9001_checkout.py", path="obiada_31_9001_checkout.py")),
+        (CANVAS, graded(3, "kim")),
+        (CANVAS, graded(3, "anon_x1", path="anon_x1_4207_a.py")),
+        (MOODLE, graded(3, "7", path="Team A_7_assignsubmission_file/a.py")),
     ],
 )
-def test_if_nobody_matches_the_step_is_never_to_get_the_same_download_again(text, file, step):
-    with pytest.raises(CannotFill, match=step):
+def test_if_nobody_matches_the_step_is_never_to_get_the_same_download_again(text, file):
+    with pytest.raises(CannotFill, match="enter the marks by hand"):
         fill_last(text, file)
 
 
@@ -291,34 +297,47 @@ def test_another_maximum_fills_nothing(text, maximum):
         fill_last(text, graded(3))
 
 
-@pytest.mark.parametrize(
-    ("maximum", "last_round", "step"),
-    [("3.00", 5, "choose 3 under Rounds set"), ("100.00", 5, "maximum grade to 5"), ("1.00", 3, "maximum grade to 3")],
-)
-def test_rounds_set_is_blamed_only_if_it_was_left_at_every_round(maximum, last_round, step):
-    with pytest.raises(CannotFill, match=step):
+@pytest.mark.parametrize(("maximum", "last_round"), [("3.00", 5), ("1.00", 5), ("100.00", 5), ("3.00", 4)])
+def test_the_step_for_another_maximum_holds_only_if_rounds_set_is_right(maximum, last_round):
+    step = f"{last_round} is how many rounds you assigned, set the assignment's maximum grade to {last_round},"
+
+    with pytest.raises(CannotFill, match=f"a maximum of {maximum}, but Rounds set is {last_round}. If .*{step}"):
         fill_last(CANVAS.replace("3.00", maximum), graded(3), last_round=last_round)
 
 
 COURSE_EXPORT = b'"First name","Last name","ID number","Assignment: Build it (Real)"\nAda,Obi,,-\n'
-MOODLE_PATH = "Ada_31_assignsubmission_file/a.py"
+SCALE = MOODLE.replace("3.00", '"Poor\nGood"').replace("Maximum grade", "Scale")
 
 
 @pytest.mark.parametrize(
-    ("data", "path", "step"),
+    ("data", "step"),
     [
-        (COURSE_EXPORT, MOODLE_PATH, "turn on Offline grading worksheet"),
-        (b"PK\x03\x04\x14\x00", MOODLE_PATH, "turn on Offline grading worksheet"),
-        (MOODLE.replace("3.00", '"Poor\nGood"').encode(), MOODLE_PATH, "Grade the assignment in points"),
-        (b"Username,Total [Total Pts: up to 3 Score] |6\nada,\n", "a.py", "Grade the assignment in points"),
-        (COURSE_EXPORT, "obiada_31_4207_a.py", "Export Canvas's gradebook"),
-        (COURSE_EXPORT, "HW_31_attempt_2026-10-01-09-00-00_a.py", "Blackboard's gradebook as a CSV file, in English"),
-        (COURSE_EXPORT, "31-77 - Ada Obi - Sep 30, 2026 1105 PM/a.py", "enter the marks by hand"),
-        (COURSE_EXPORT, "a.py", "or Moodle's Offline grading worksheet"),
+        (COURSE_EXPORT, "If it's Moodle's course export, turn on Offline grading worksheet"),
+        (b"OrgDefinedId,Username,Build it Points Grade\n#1,#ada,\n", "enter the marks by hand"),
+        (b'Username,Address,Phone\ns1234,"1 Main St\nLagos",\n', "enter the marks by hand"),
     ],
 )
-def test_a_refused_export_gets_the_step_for_the_system_that_the_files_came_from(data, path, step):
-    assert step in refuse(data, path)
+def test_another_kind_of_export_is_told_what_to_use_instead(data, step):
+    assert step in refuse(data)
+
+
+@pytest.mark.parametrize(
+    ("data", "cause", "step"),
+    [
+        (b"PK\x03\x04\x14\x00", "isn't a CSV file", "without saving it in a spreadsheet"),
+        (GERMAN.encode("cp1252"), "UTF-8", "without saving it in a spreadsheet"),
+        (GERMAN.partition("\n")[0].encode(), "no students", "Clear any filter"),
+        (MOODLE.replace("3.00", "").encode(), "no assignment", "maximum grade in points"),
+        (SCALE.encode(), "no assignment", "maximum grade in points"),
+        (b"Username,Total [Total Pts: up to 3 Score] |6\nada,\n", "no assignment", "maximum grade in points"),
+    ],
+)
+def test_the_right_kind_of_export_is_never_told_to_turn_on_the_worksheet(data, cause, step):
+    problem = refuse(data)
+
+    assert cause in problem
+    assert step in problem
+    assert "Offline" not in problem
 
 
 @pytest.mark.parametrize(

@@ -56,7 +56,7 @@ export async function chooseExport(file) {
   byId("gradebook-reading").hidden = false; // Python may have to start first.
   announce(byId("gradebook-reading").textContent);
   try {
-    const next = await readExport(file, grading);
+    const next = await readExport(file);
     if (reading !== readings) return;
     showExport(next);
     columnField.focus();
@@ -112,7 +112,7 @@ function showOutcomes(outcomes, withoutFile) {
   byId("download-gradebook").hidden = marked.length === 0;
   byId("gradebook-groups").hidden = chosen?.system !== "Canvas";
   const marks = marked.length ? `The filled gradebook has ${count(marked.length, "mark")}` : "Nobody gets a mark";
-  const rest = `${count(left.length, "student")} for you, and ${count(withoutFile, "open cell")} with no file`;
+  const rest = `${count(left.length, "student")} for you. Open cells that no file matched: ${withoutFile}`;
   byId("gradebook-summary").textContent = `${marks}. That leaves ${rest}.`;
 }
 

@@ -36,7 +36,8 @@ export function showRow({ rows, lastRound }, index, activity) {
   const element = body.rows[index];
   const field = (/** @type {string} */ name) => element.querySelector(`[data-field=${name}]`);
   const { label, tone } = STATUSES[grade.status];
-  const hasVerdict = !["unchecked", "skipped"].includes(grade.status) && !grade.headline.startsWith(UNREADABLE);
+  const isUnreadable = grade.status === "error" && grade.headline.startsWith(UNREADABLE);
+  const hasVerdict = !["unchecked", "skipped"].includes(grade.status) && !isUnreadable;
   element.dataset.status = grade.status;
   field("student").textContent = grade.student;
   field("path").textContent = grade.path === grade.student ? "" : grade.path;
