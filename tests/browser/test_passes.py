@@ -216,6 +216,50 @@ def test_an_open_list_shows_a_pass_as_soon_as_its_check_ends(visit):
     assert read_download(page, button(page, "Download this code").click) == sign(1, "Ada")
 
 
+@pytest.mark.parametrize("focused", [":checked", "pre"])
+def test_a_check_that_passes_keeps_the_choice_and_the_focus_in_an_open_list(visit, focused):
+    page, _ = visit()
+    import_pass(page, "older = 1")
+    page.goto(ROUND_1)
+    write_code(page, sign(1, "Ada"))
+    dialog = page.get_by_test_id("pass-question")
+
+    dialog.evaluate(
+        """(dialog, focused) => {
+          for (const name of ["run", "save-file"]) document.querySelector(`[data-${name}]`).click();
+          dialog.querySelectorAll("input")[1].click();
+          dialog.querySelector(focused).focus();
+        }""",
+        focused,
+    )
+
+    expect(dialog).to_contain_text("In the editor: passed round 1", timeout=PYTHON_TIMEOUT_MS)
+    expect(dialog.get_by_role("radio").last).to_be_checked()
+    expect(dialog.locator(focused)).to_be_focused()
+    assert read_download(page, button(page, "Download this code").click) == "older = 1"
+
+
+def test_a_pass_that_was_stored_as_a_draft_says_that_it_may_be_ours_and_stays_last(visit):
+    page, _ = visit()
+    replaced = {"text": SOLUTIONS[3], "at": "2023-11-14T22:13:20.002Z", "passed": "round 3"}
+    code = [
+        {"name": "build-it/checkout.py", "text": "broken(", "earlier": [replaced]},
+        {"name": "passed/build-3/home/1700000000000.py", "text": "mine = 1", "earlier": []},
+    ]
+    import_file(page, json.dumps({**saved(page), "code": code}).encode())
+    expect(page.locator(".notice.good")).to_be_visible()
+    page.goto("/build?round=3")
+    for index in (2, 1):
+        choose(page, index)
+        button(page, "Put it in the editor").click()
+    write_code(page, "broken(")
+
+    assert [code for _, code in read_list(page)] == ["broken(", "mine = 1", SOLUTIONS[3]]
+    expect(page.get_by_test_id("pass-question").locator("small").last).to_have_text(
+        re.compile(r"^\d+ lines · This is an earlier pass whose time and origin aren't known, so it may be our code.$")
+    )
+
+
 def test_an_exercise_keeps_each_text_that_was_checked(visit):
     page, _ = visit()
     solution = next(each.code.solution for each in exercises.exercises() if each.slug == "full-jitter")
