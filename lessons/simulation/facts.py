@@ -480,14 +480,6 @@ class StatementFailed(Statement):
     error: str
 
 
-KINDS = frozenset(
-    kind
-    for kind in list(globals().values())
-    if isinstance(kind, type) and issubclass(kind, Fact) and kind not in (Fact, Observed, Statement)
-)
-"""Every kind of fact that can be recorded."""
-
-
 def job_of(fact: Fact) -> JobRef | None:
     """Return the job that a fact is about, if any."""
     return getattr(fact, "job", None)

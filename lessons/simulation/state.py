@@ -58,11 +58,6 @@ class QueueState:
         """The unfinished jobs in order, then the dead letters, then the finished jobs."""
         return (*self.by_id.values(), *self.dead, *self.done)
 
-    @property
-    def balanced(self) -> bool:
-        """Whether every enqueued job is in exactly one lane or was discarded."""
-        return self.enqueued - self.discarded == sum(self.counts.values()) == len(self.jobs)
-
     def copy(self) -> "QueueState":
         return replace(
             self,

@@ -14,6 +14,7 @@ import pytest
 import lessons.chapters
 import lessons.exercises
 from lessons import ContentError, quiz
+from lessons.authoring.blocks import join
 from lessons.build_it.reviews import REVIEWS
 from lessons.build_it.rounds import ROUNDS
 from lessons.catalog import contents, excerpts, exercises, queue_products
@@ -411,7 +412,7 @@ def test_a_fenced_heading_does_not_split_an_exercise(lesson):
 
 def read_all_content():
     pages, *other_content = load()
-    texts = [(page.title, page.summary, [section.text for section in page.sections]) for page in pages]
+    texts = [(page.title, page.summary, [join(section.blocks) for section in page.sections]) for page in pages]
     plans = plan_library.read_bundled_plans(), plan_library.read_chapter_plans.__wrapped__()
     return texts, other_content, quiz.objectives(), queue_products.questions(), plans
 

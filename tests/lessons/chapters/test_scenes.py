@@ -7,6 +7,7 @@ from urllib.parse import parse_qsl, urlsplit
 
 import pytest
 
+from lessons.authoring.blocks import join
 from lessons.authoring.mistakes import located
 from lessons.authoring.params import NO_CRASH
 from lessons.catalog import contents
@@ -57,7 +58,7 @@ def test_a_scene_on_the_main_path_has_a_slide(scene):
 
 @each(MAIN_PATH)
 def test_a_scene_rests_on_an_empty_diagram_only_if_it_asks_the_reader_to_act(scene):
-    asks_to_play = "Press Play" in scene.text.replace("*", "")
+    asks_to_play = "Press Play" in join(scene.blocks).replace("*", "")
     assert scene.step != "1" or scene.goals or asks_to_play, f'{scene.place}: add step= to its URL, or say "Press Play"'
 
 
@@ -84,7 +85,7 @@ def test_always_choosing_the_same_position_gets_fewer_than_half_of_the_predictio
 @each(SCENES)
 def test_links_in_a_scene_stay_within_its_run(scene):
     """Under "Going further" and on an optional page, a link may also change the scenario's settings."""
-    for link in re.findall(rf"\]\((/{scene.scenario.chapter_slug}\b[^)#]*)\)", scene.text):
+    for link in re.findall(rf"\]\((/{scene.scenario.chapter_slug}\b[^)#]*)\)", join(scene.blocks)):
         url = urlsplit(link)
         settings = {name: value for name, value in parse_qsl(url.query) if name not in ("step", "tab", "play", "to")}
         advice = f"{scene.place}: {link} must have the same scenario and settings as the scene"
@@ -101,7 +102,7 @@ def test_a_scene_with_a_question_opens_before_the_answer_and_ends_with_it(scene)
     asked_at = run.step_name(question.asked_at)
     assert run.step_number(scene.step) == question.asked_at, f"{scene.place}: open it at step={asked_at}"
     assert run.outcome(asked_at).status == "pending", f"{scene.place}: the outcome at {asked_at} gives the answer away"
-    assert scene.text.strip().endswith("{{ end }}"), f"{scene.place}: the question must come last"
+    assert join(scene.blocks).strip().endswith("{{ end }}"), f"{scene.place}: the question must come last"
 
 
 @each([scene for scene in SCENES if scene.goals])

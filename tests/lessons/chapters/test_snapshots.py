@@ -17,6 +17,7 @@ from syrupy.extensions.single_file import SingleFileSnapshotExtension, WriteMode
 
 from lessons.authoring import params
 from lessons.authoring.address import VIEW_FIELDS
+from lessons.authoring.blocks import join
 from lessons.authoring.scenario import Run
 from lessons.authoring.scenes import Scene
 from lessons.catalog import contents
@@ -78,7 +79,7 @@ def describe_frame(title: str, run: Run, step: int | str) -> Iterator[str]:
 
 def describe_scene(scene: Scene) -> Iterator[str]:
     scenario = scene.scenario
-    yield from (line for line in LINK.sub(r"\1", scene.text).splitlines() if line)
+    yield from (line for line in LINK.sub(r"\1", join(scene.blocks)).splitlines() if line)
     yield from (f"Goal: {goal.title}" for goal in scene.goals)
     if scene.prediction:
         yield f"Question: {scene.prediction.prompt}"
@@ -88,7 +89,7 @@ def describe_scene(scene: Scene) -> Iterator[str]:
     yield from describe_frame("At rest", run, scene.step)
     if scene.prediction:
         yield from describe_frame("Once answered", run, scene.prediction.shown_at)
-    for text, link in LINK.findall(scene.text):
+    for text, link in LINK.findall(join(scene.blocks)):
         url = urlsplit(link)
         query = dict(parse_qsl(url.query))
         if url.path == f"/{scenario.slug}" and "step" in query:

@@ -10,6 +10,7 @@ from urllib.parse import parse_qsl, urlsplit
 import pytest
 
 from lessons import quiz
+from lessons.authoring.blocks import join
 from lessons.authoring.mistakes import located, look_up
 from lessons.authoring.scenes import find_scene
 from lessons.catalog import contents, excerpts
@@ -186,7 +187,7 @@ def test_the_evidence_for_every_question_opens_beside_the_main_path():
 
 def test_questions_use_only_the_glossary_terms_that_the_main_path_uses():
     sections = [section for chapter in contents.chapters() for section in chapter.sections if not section.advanced]
-    main_path = " ".join(section.text for section in sections).lower()
+    main_path = " ".join(join(section.blocks) for section in sections).lower()
     terms = re.findall("^## (.+)", excerpts.read_source("glossary.md").lower(), re.MULTILINE)
     untaught = [term for term in terms if term not in main_path]
 

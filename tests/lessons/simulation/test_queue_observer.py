@@ -91,7 +91,7 @@ def random_program(kind, seed):
                     assert state.by_id[job.id].holder == recorder.actor
             assert describe_folded(state) == describe_real(queue, recorder.now()), f"seed {seed}"
             assert [job for job in state.jobs if (job.lane == "leased") != bool(job.holder)] == [], f"seed {seed}"
-            assert state.balanced
+            assert state.enqueued - state.discarded == sum(state.counts.values()) == len(state.jobs)
         program.final_state = describe_folded(state)
 
     return program
