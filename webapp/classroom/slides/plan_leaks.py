@@ -29,11 +29,6 @@ def normalize_option(option: str) -> str:
     return f"[x] {marked['before'] or marked['after']}" if marked else option
 
 
-def has_mark(text: str) -> bool:
-    """Return whether a line has an "[x]" outside its code."""
-    return bool(MARKED_LINE.match(text) or STRAY_MARK.search(without_code(text)))
-
-
 def resembles_note(text: str) -> bool:
     """Return whether a bullet, a quotation or a heading starts with "Note:"."""
     marker = LINE_MARKER.match(text)

@@ -82,6 +82,10 @@ def find_colon_blocks(lines: list[Line]) -> dict[int, int]:
     return ends
 
 
+def measure_indent(text: str) -> int:
+    return len(text.removesuffix(text.lstrip()).expandtabs(4))
+
+
 def without_code(text: str) -> str:
     """Return a line without its inline code and its escaped characters."""
     return CODE_OR_ESCAPE.sub("", text)

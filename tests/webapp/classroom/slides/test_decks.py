@@ -202,7 +202,7 @@ def test_a_note_below_a_setting_in_one_comment_is_kept():
 
 @pytest.mark.parametrize("text", ["[A](/a){.hidden}", "![A](a.png) {.notes}", "A {.b style='display: none'}"])
 def test_a_class_list_that_hides_text_without_a_clear_start_stops_the_deck(text):
-    assert "may hide the text" in mistakes(DECK + text)[0]
+    assert "would show private text" in mistakes(DECK + text)[0]
 
 
 def test_a_sentence_that_starts_like_a_setting_is_shown():

@@ -3,11 +3,12 @@
 import pytest
 
 from tests.webapp.classroom.slides.test_decks import DECK, PLAN, listed, shown
+from tests.webapp.classroom.slides.test_heading_decks import QUARTO
 from tests.webapp.classroom.slides.test_pauses import steps
 from tests.webapp.classroom.slides.test_separators import MARP
 from webapp.classroom.plans import lesson_plans
 from webapp.classroom.slides.plan_syntax import split_blocks
-from webapp.classroom.slides.reader.questions import CLOSE_GAP, HELD_BACK, JOIN, LINE_UP
+from webapp.classroom.slides.reader.questions import CLOSE_GAP, HELD_BACK, IN_NOTES, JOIN, JOIN_OR_INDENT, LINE_UP
 from webapp.classroom.slides.reader.settings import SKIPPED
 
 
@@ -34,6 +35,8 @@ def list_options(item):
         ("- A\n  <div>\n  LATER\n  </div>\n- [x] B", "A, *B", JOIN),
         ("- A\n  - because LATER\n- [x] B\n    - LATER\n      LATER", "A, *B", LINE_UP),
         ("- A\n\n  - LATER\n\n- [x] B", "A, *B", LINE_UP),
+        ("- [x] A\n  # LATER\n- B\n  ### LATER\n- C", "*A, B, C", JOIN),
+        ("- [x] A\n\n- B\n\n  ## LATER\n  LATER\n\n- C", "*A, B, C", JOIN),
         # The blank lines around a paragraph
         ("- A\n- B\n\n  because LATER\n\n- [x] C", "A, B, *C", JOIN),
         ("- A\n- B\n\n\n  LATER\n\n\n- [x] C", "A, B, *C", JOIN),
@@ -41,7 +44,12 @@ def list_options(item):
         ("- A\n\n  LATER\n\n- [x] B\n- C\n\n  LATER\n\n- D", "A, *B, C, D", JOIN),
         ("- A\n\n- [x] B\n\n  LATER\n\n  - LATER", "A, *B", JOIN),
         # Where the options end
-        ("- A\n- [x] B\nLATER\n- LATER", "A, *B", JOIN),
+        ("- A\n- [x] B\nLATER\n- LATER", "A, *B", JOIN_OR_INDENT),
+        ("- A\n- [x] B\n> LATER\n- LATER", "A, *B", JOIN_OR_INDENT),
+        ("- A\n- [x] B\n**LATER**\n- LATER", "A, *B", JOIN_OR_INDENT),
+        ("- A\n- [x] B\n→ LATER\n- LATER", "A, *B", JOIN_OR_INDENT),
+        ("- A\n- [x] B\n<b>LATER</b>\n- LATER", "A, *B", JOIN_OR_INDENT),
+        ("- A\n- [x] B\n</div>", "A, *B", None),
         ("- A\n- [x] B\n\nLATER\n- LATER", "A, *B", None),
         ("- A\n- [x] B\n\n- LATER", "A, *B", CLOSE_GAP),
         ("- A\n\n- [x] B\n\n\n- LATER", "A, *B", CLOSE_GAP),
@@ -62,6 +70,29 @@ def test_only_the_options_are_in_the_vote_and_the_preview_lists_the_rest(start, 
     assert set(listed(text).values()) - {SKIPPED} == ({HELD_BACK.format(remedy)} if remedy else set())
 
 
+@pytest.mark.parametrize("start", [PLAN, DECK, f"{QUARTO}## One\n"])
+@pytest.mark.parametrize("gap", ["\n", "\n\n"])
+@pytest.mark.parametrize(
+    "block", ["- Right", "1. Right", "> Right", "## Right", "```\n  a\n  ```", "::: notes\n  a\n  :::", "- A\n\n  Text"]
+)
+def test_the_blank_lines_around_anything_but_a_paragraph_are_a_gap(start, block, gap):
+    text = f"{start}? Who?\n- A\n- [x] B\n\n  {block}{gap}- LATER"
+    (item,) = lesson_plans.parse(text).items
+
+    assert list_options(item) == "A, *B"
+    assert "LATER" not in item.html
+    assert listed(text)[text.count("\n") + 1] == HELD_BACK.format(CLOSE_GAP)
+
+
+@pytest.mark.parametrize("start", [QUARTO, "---\nmarp: true\nheadingDivider: 2\n---\n# Talk\n\n---\n"])
+def test_a_heading_under_an_option_neither_starts_nor_names_a_slide(start):
+    (item,) = lesson_plans.parse(f"{start}? Who?\n- [x] A\n  ## LATER\n- B").items
+
+    assert list_options(item) == "*A, B"
+    assert "LATER" not in item.title + item.html
+    assert "PRIVATE" not in shown(f'{start}? Who?\n- A\n- B\n  ## PRIVATE {{visibility="hidden"}}\nPRIVATE')
+
+
 @pytest.mark.parametrize("gap", ["\n", "\n\n"])
 @pytest.mark.parametrize(
     "private",
@@ -80,6 +111,7 @@ def test_an_indented_note_is_no_explanation(label):
 
     assert list_options(lesson_plans.parse(text).items[0]) == "A, *B"
     assert "PRIVATE" not in shown(text)
+    assert listed(text)[8] == IN_NOTES
 
 
 @pytest.mark.parametrize("rest", ["  provider", "\tprovider", " émetteur", "  (or its proxy)", "  **provider**"])
@@ -87,7 +119,8 @@ def test_a_line_that_may_be_a_wrap_is_a_mistake(rest):
     (problem,) = lesson_plans.review(f"{PLAN}? Who?\n- The mail\n{rest}\n- [x] The worker").problems
 
     assert problem.message.startswith("line 6 ")
-    assert "Join it to its option, or start it with a capital" in problem.message
+    assert "Join it to its option, or start it with a capital letter or put a blank line above" in problem.message
+    assert not lesson_plans.review(f"{PLAN}? Who?\n- The mail\n\n{rest}\n- [x] The worker").problems
 
 
 @pytest.mark.parametrize(
@@ -99,7 +132,7 @@ def test_a_line_that_may_be_a_wrap_is_a_mistake(rest):
         ("  - LATER\n\n- [x] C", 9, 9, CLOSE_GAP),
         ("  - [x] C", 7, 7, LINE_UP),
         ("  Too [x]", 7, 7, JOIN),
-        ("wraps\n- [x] C", 8, 7, JOIN),
+        ("wraps\n- [x] C", 8, 7, f"{JOIN}. If it explains that option, indent it"),
     ],
 )
 def test_a_mark_that_is_not_on_an_option_is_a_mistake_that_says_what_to_change(rest, marked, start, remedy):
@@ -132,7 +165,7 @@ def test_a_listing_under_an_option_does_not_end_the_options():
 
 
 def test_the_reader_records_a_questions_lines():
-    _opening, (block,) = split_blocks("## Q\n? Who?\n- A\n  No\n\n  ```\n  a\n  ```\n- B\n  - Yes\n\n- Text")
+    _opening, (block,) = split_blocks("## Q\n? Who?\n- A\n  No\n\n  ```\n  a\n  ```\n- B\n  - Yes\n\nText")
 
-    assert block.questions[0].line_numbers == range(2, 12)
+    assert (block.questions[0].line_number, block.questions[0].last_line_number) == (2, 11)
     assert block.questions[0].explanations == [range(4, 9), range(10, 11)]

@@ -90,7 +90,7 @@ def test_leave_out_deletes_a_pages_notes_and_says_that_undo_restores_them(page):
 
     edit = page_edits.leave_out(draft, 2)
 
-    assert edit.offer.message == "Page 2 is left out, and its notes are deleted. Undo restores them."
+    assert edit.offer.message.endswith("styles on it are gone, and its notes are deleted. Undo restores them.")
     assert Draft(press(draft.text, page_edits.leave_out, 2), PDFS).contents == draft.contents[:2] + draft.contents[3:]
     assert page_edits.leave_out(draft, 3).offer.message == "Page 3 is left out."
 
@@ -144,6 +144,25 @@ def test_a_note_between_explained_options_moves_with_their_question():
     assert [(slide.notes, len(slide.questions)) for slide in slides[1:]] == [([], 0), (["N"], 1), ([], 0)]
 
 
+@pytest.mark.parametrize(("below", "owner"), [("", 0), ("Text\n\n", 1)])
+def test_a_note_below_explained_options_is_the_pages_unless_text_comes_first(below, owner):
+    text = write(f"1-2\n\n? Why?\n- A\n  No\n- [x] B\n  Yes\n\n{below}Note: N", "3-8")
+    contents = Draft(text, PDFS).contents
+
+    assert [slide.notes for slide in contents[2:4]].index(["N"]) == owner
+    assert Draft(press(text, replace_with_itself, 0), PDFS).contents == contents
+    assert Draft(press(text, page_edits.move, 2, 8), PDFS).contents[-2 + owner].notes == ["N"]
+
+
+@pytest.mark.parametrize("below", ["", "\n\nNote: N", "\n\nText\n\nNote: N"])
+def test_deleting_a_pages_question_deletes_its_explanations_and_nothing_else(below):
+    text = write(f"1-2\n\n? Why?\n- A\n  No\n- [x] B\n  Yes{below}", "3-8")
+
+    deleted = press(text, partial(explained_pages.press, deletions.delete), 2)
+
+    assert Draft(deleted, PDFS).contents == Draft(write(f"1-2{below}", "3-8"), PDFS).contents
+
+
 def test_notes_and_delete_work_on_a_page_with_explained_options():
     text = write("1-2\n\n? Why?\n- A\n  - No\n- [x] B\n  - Yes", "3-8")
     opening, first, page, explained, *rest = Draft(text, PDFS).contents
@@ -153,7 +172,7 @@ def test_notes_and_delete_work_on_a_page_with_explained_options():
 
     noted = page._replace(notes=slide_edits.NOTE_PLACEHOLDER.split())
     assert after(slide_edits.add_note, 2) == [opening, first, noted, explained, *rest]
-    assert after(deletions.delete, 2) == [opening, first, page._replace(questions=[]), explained, *rest]
+    assert after(deletions.delete, 2) == [opening, first, page._replace(questions=[]), *rest]
     assert after(deletions.delete, 3) == [opening, first, page, *rest]
     with pytest.raises(EditError, match="Page 1 has no question"):
         after(deletions.delete, 1)
@@ -170,11 +189,10 @@ def test_an_addition_to_a_page_with_explained_options_changes_no_other_page_and_
     assert change.text.removesuffix(change.rest).rstrip().endswith("## New")
 
 
-@pytest.mark.parametrize("button", [deletions.delete, slide_edits.add_note])
-def test_a_button_turns_no_explanation_into_code_even_between_two_timed_ranges(button):
+def test_a_button_turns_no_explanation_into_code_even_between_two_timed_ranges():
     text = write(f"{timed('4 min', '1-2')}\n\n{QUESTION}\n    - **Yes**", "![](a.pdf#page=3-8)")
 
-    edited = press(text, partial(explained_pages.press, button), 2)
+    edited = press(text, partial(explained_pages.press, slide_edits.add_note), 2)
 
     assert Draft(edited, PDFS).slides[3].html == Draft(text, PDFS).slides[3].html
 
@@ -206,6 +224,7 @@ def test_range_keeps_its_minutes_without_its_first_page():
         ([f"1-2\n{QUESTION}"], "leave_out", [2], "Page 2 has a question"),
         (["1", "---\n<!-- 5 min -->\n![](a.pdf#page=2)", "3"], "leave_out", [2], "has its own minutes"),
         (["1"], "leave_out", [1], "only page"),
+        (["1", "2\n\nNote: N\n\n<!--\n## Old\nKEY\n-->", "3"], "leave_out", [2], "Fix any mistakes"),
         (["## A", "1", "<!-- 2 min /redelivery -->", "2"], "leave_out", [2], "would also change another slide"),
         (["1", "## Q"], "put_back", [1, 1], "page 1 isn't"),
         (["1", "## Q"], "move", [2, 2], "Page 2 is left out"),
