@@ -2,12 +2,10 @@
 // Adding images in the plan editor: by pasting, by dropping, or with the button.
 
 import { showStatus } from "../lib/status.js";
-import { mark, requestEdit } from "./editor-text.js";
+import { find, mark, requestEdit, text } from "./editor-text.js";
 import { postFile, toMultipart } from "./requests.js";
 
 const SCREENSHOT_NAME = "image.png"; // Browsers give this name to any picture on the clipboard.
-const find = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
-const text = /** @type {HTMLTextAreaElement} */ (find("#plan"));
 const picker = /** @type {HTMLInputElement} */ (find("#image-files"));
 const problem = find("#image-problem");
 

@@ -1,9 +1,8 @@
 // @ts-check
 // Choosing where a question goes, in the plan editor: on a page of a PDF, or on a slide after it.
 
-import { mark, requestEdit } from "./editor-text.js";
+import { find, mark, requestEdit } from "./editor-text.js";
 
-const find = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
 const dialog = /** @type {HTMLDialogElement} */ (find("#question-dialog"));
 const problem = find("#question-problem");
 let slide = "";

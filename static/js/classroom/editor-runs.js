@@ -2,11 +2,9 @@
 // Adding a run in the plan editor: from a list, or by pasting its address.
 
 import { showStatus, UNREACHABLE } from "../lib/status.js";
-import { mark, replace, requestEdit } from "./editor-text.js";
+import { find, mark, replace, requestEdit, text } from "./editor-text.js";
 
 const LOOPBACK_HOSTS = ["localhost", "127.0.0.1", "[::1]"];
-const find = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
-const text = /** @type {HTMLTextAreaElement} */ (find("#plan"));
 const picker = /** @type {HTMLDialogElement} */ (find("#run-picker"));
 const address = /** @type {HTMLInputElement} */ (find("#run-address"));
 const list = find("#run-list");

@@ -12,8 +12,8 @@ import { findChange, shift } from "./text-changes.js";
 /** @typedef {{offset: () => number, isFresh: () => boolean}} Mark */
 
 const TIMEOUT_MS = 20_000;
-const find = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
-const text = /** @type {HTMLTextAreaElement} */ (find("#plan"));
+export const find = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
+export const text = /** @type {HTMLTextAreaElement} */ (find("#plan"));
 const offerNotice = find("#edit-offer");
 const offerButton = find("#edit-offer button");
 /** @type {Change[]} */
