@@ -244,7 +244,7 @@ def test_a_pass_that_was_stored_as_a_draft_says_that_it_may_be_ours_and_stays_la
     replaced = {"text": SOLUTIONS[3], "at": "2023-11-14T22:13:20.002Z", "passed": "round 3"}
     code = [
         {"name": "build-it/checkout.py", "text": "broken(", "earlier": [replaced]},
-        {"name": "passed/build-3/home/1700000000000.py", "text": "mine = 1", "earlier": []},
+        {"name": f"passed/{ROUNDS[2].slug}/home/1700000000000.py", "text": "mine = 1", "earlier": []},
     ]
     import_file(page, json.dumps({**saved(page), "code": code}).encode())
     expect(page.locator(".notice.good")).to_be_visible()
