@@ -239,6 +239,25 @@ def test_a_check_that_passes_keeps_the_choice_and_the_focus_in_an_open_list(visi
     assert read_download(page, button(page, "Download this code").click) == "older = 1"
 
 
+def test_the_list_says_if_a_ticked_round_has_no_code_until_another_tab_imports_it(visit):
+    page, _ = visit(ROUND_1)
+    pass_with(page, sign(1, "mine"))
+    page.goto("/glossary")
+    progress = saved(page)
+    page, _ = visit()
+    import_file(page, json.dumps({**progress, "code": []}).encode())
+    expect(page.locator(".notice.good")).to_be_visible()
+    page.goto(ROUND_1)
+    button(page, "Download").click()
+    dialog = page.get_by_test_id("pass-question")
+    expect(dialog).to_contain_text("You passed round 1, but that code isn't stored here.")
+
+    import_pass(open_tab(page, "/glossary"), sign(1, "mine"))
+
+    expect(dialog.get_by_text("Passed round 1", exact=True)).to_be_visible()
+    expect(dialog).not_to_contain_text("isn't stored")
+
+
 def test_a_pass_that_was_stored_as_a_draft_says_that_it_may_be_ours_and_stays_last(visit):
     page, _ = visit()
     replaced = {"text": SOLUTIONS[3], "at": "2023-11-14T22:13:20.002Z", "passed": "round 3"}
@@ -249,6 +268,9 @@ def test_a_pass_that_was_stored_as_a_draft_says_that_it_may_be_ours_and_stays_la
     import_file(page, json.dumps({**saved(page), "code": code}).encode())
     expect(page.locator(".notice.good")).to_be_visible()
     page.goto("/build?round=3")
+    button(page, "Restore draft").click()  # It may be a classmate's, so it's shown first.
+    expect(page.get_by_label("Earlier drafts")).to_contain_text("Passed round 3")
+    page.reload()
     for index in (2, 1):
         choose(page, index)
         button(page, "Put it in the editor").click()
