@@ -84,6 +84,13 @@ def test_the_blank_lines_around_anything_but_a_paragraph_are_a_gap(start, block,
     assert listed(text)[text.count("\n") + 1] == HELD_BACK.format(CLOSE_GAP)
 
 
+@pytest.mark.parametrize("start", [PLAN, f"{QUARTO}## One\n"])
+def test_a_heading_with_a_stray_space_below_the_options_starts_a_slide(start):
+    _, second = lesson_plans.parse(f"{start}? Who?\n- A\n- [x] B\n\n ## Next\n? Why?\n- C\n- D").items
+
+    assert (second.title, list_options(second)) == ("Next", "C, D")
+
+
 @pytest.mark.parametrize("start", [QUARTO, "---\nmarp: true\nheadingDivider: 2\n---\n# Talk\n\n---\n"])
 def test_a_heading_under_an_option_neither_starts_nor_names_a_slide(start):
     (item,) = lesson_plans.parse(f"{start}? Who?\n- [x] A\n  ## LATER\n- B").items

@@ -90,7 +90,7 @@ def test_leave_out_deletes_a_pages_notes_and_says_that_undo_restores_them(page):
 
     edit = page_edits.leave_out(draft, 2)
 
-    assert edit.offer.message.endswith("styles on it are gone, and its notes are deleted. Undo restores them.")
+    assert edit.offer.message.endswith("Its notes are deleted, with any hidden text. Undo restores them.")
     assert Draft(press(draft.text, page_edits.leave_out, 2), PDFS).contents == draft.contents[:2] + draft.contents[3:]
     assert page_edits.leave_out(draft, 3).offer.message == "Page 3 is left out."
 
