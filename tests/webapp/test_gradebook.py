@@ -299,9 +299,9 @@ def test_another_maximum_fills_nothing(text, maximum):
 
 @pytest.mark.parametrize(("maximum", "last_round"), [("3.00", 5), ("1.00", 5), ("100.00", 5), ("3.00", 4)])
 def test_the_step_for_another_maximum_holds_only_if_rounds_set_is_right(maximum, last_round):
-    step = f"you assigned, change Rounds set. If it is, set the assignment's maximum grade to {last_round},"
+    step = f"Rounds set is what you assigned. If both are right, set the assignment's maximum grade to {last_round},"
 
-    with pytest.raises(CannotFill, match=f"a maximum of {maximum}, but Rounds set is {last_round}. If .*{step}"):
+    with pytest.raises(CannotFill, match=f"a maximum of {maximum}, but Rounds set is {last_round}. Check .*{step}"):
         fill_last(CANVAS.replace("3.00", maximum), graded(3), last_round=last_round)
 
 

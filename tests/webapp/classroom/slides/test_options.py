@@ -35,6 +35,7 @@ def list_options(item):
         ("- A\n  <div>\n  LATER\n  </div>\n- [x] B", "A, *B", JOIN),
         ("- A\n  - because LATER\n- [x] B\n    - LATER\n      LATER", "A, *B", LINE_UP),
         ("- A\n\n  - LATER\n\n- [x] B", "A, *B", LINE_UP),
+        ("- [x] A\n- B\n #1 LATER\n- C", "*A, B, C", JOIN),
         ("- [x] A\n  # LATER\n- B\n  ### LATER\n- C", "*A, B, C", JOIN),
         ("- [x] A\n\n- B\n\n  ## LATER\n  LATER\n\n- C", "*A, B, C", JOIN),
         # The blank lines around a paragraph
