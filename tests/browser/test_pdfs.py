@@ -120,7 +120,7 @@ def test_notes_block_neither_move_nor_leave_out_and_put_back_says_where_the_page
     page.keyboard.type("2\n")
     expect(second).to_contain_text(re.compile(r"Pause here\.\s+Say hello\."))
     second.get_by_role("button", name="Leave out").click()
-    expect(page.get_by_text("its notes are deleted. Undo restores them.").first).to_be_visible()
+    expect(page.get_by_text("Its notes are deleted, with any hidden text. Undo restores them.").first).to_be_visible()
     page.get_by_role("button", name="Undo").click()
     expect(second).to_contain_text("Say hello.")
     second.get_by_role("button", name="Leave out").click()
