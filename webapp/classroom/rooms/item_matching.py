@@ -20,6 +20,7 @@ class Look(NamedTuple):
 
     title: str
     html: str
+    last_html: str
     pauses: tuple[str, ...]
     run: tuple[str, ...]
     steps: tuple[int, ...]
@@ -46,7 +47,8 @@ class Version:
             for shown, pause in enumerate(item.pauses)
         )
         question = item.question and replace(item.question, html=pin(item.question.html))
-        return replace(item, html=pin(item.html), pauses=pauses, question=question, notes="", notes_html="")
+        item = replace(item, html=pin(item.html), last_html=pin(item.last_html), pauses=pauses, question=question)
+        return replace(item, notes="", notes_html="")
 
     @property
     def opening(self) -> tuple[str, str]:
@@ -61,6 +63,7 @@ class Version:
         return Look(
             title=item.title if item.is_title_shown or item.url else "",
             html=self.pin_images(item.html),
+            last_html=self.pin_images(item.last_html),
             pauses=tuple(self.pin_images(pause.html) for pause in item.pauses),
             run=(item.url, *(run.url for run in asked.crash_runs)) if asked else (item.url,),
             steps=(item.first_step, *item.stops),
