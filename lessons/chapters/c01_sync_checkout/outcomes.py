@@ -24,7 +24,10 @@ def expect_a_confirmed_order(moment: Moment) -> Outcome:
     if errors:
         return Outcome("bad", "Charged, but saw an error" if charges else "Saw an error", summary, evidence)
     if not moment.finished:
-        return Outcome("pending", "Order in progress", "The order is still being processed.", evidence)
+        label = "Order in progress"
+        if confirmations:
+            label = "Confirmed" if receipts else "Receipt pending"
+        return Outcome("pending", label, "The order is still being processed.", evidence)
     expected_once = {"charge": charges, "confirmation": confirmations, "invoice": invoices, "receipt": receipts}
     for noun, steps in expected_once.items():
         if len(steps) != 1:

@@ -71,3 +71,13 @@ def test_both_choices_of_pdf_time_are_drawn_to_the_same_scale():
 
     quick, slow = control.values
     assert charge_bar(quick) == charge_bar(slow)
+
+
+def test_the_badge_agrees_with_adas_screen_once_she_has_her_confirmation():
+    run = play("queued")
+    [confirmed] = run.end.steps(facts.Noted, topic="response")
+    [sent] = run.end.steps(facts.SideEffect, kind="receipt")
+    outcomes = [run.outcome(step) for step in (confirmed.number - 1, confirmed.number, sent.number - 1, sent.number)]
+
+    assert [each.label for each in outcomes] == ["Order in progress", "Receipt pending", "Receipt pending", "Confirmed"]
+    assert {each.status for each in outcomes} == {"pending"}
