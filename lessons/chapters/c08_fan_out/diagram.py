@@ -9,6 +9,7 @@ from lessons.authoring.subscribers import RELAY, SUBSCRIBERS
 from lessons.chapters.c08_fan_out.outcomes import latest_status, page_version, skipped_updates, versions
 from lessons.chapters.c08_fan_out.settings import UpdateSettings
 from lessons.simulation import facts
+from lessons.simulation.durations import format_duration
 from lessons.simulation.recorded_fulfillment import worker_name
 
 WORKER = "the worker"
@@ -21,16 +22,18 @@ LOYALTY = SUBSCRIBERS["loyalty"].target
 def lay_out_rows() -> tuple[Layout, Layout]:
     """Return the wide and tall layouts with a row for each subscriber. A shared queue spans all three rows."""
     wide: dict[str, Area] = {RELAY: (0, 130, 150, 42), "jobs": (200, 0, 190, 302)}
-    tall: dict[str, Area] = {RELAY: (0, 0, 150, 42), "jobs": (0, 66, 170, 482)}
+    tall: dict[str, Area] = {RELAY: (0, 0, 150, 42), "jobs": (0, 66, 170, 492)}
     routes: dict[str, list[Point]] = {}
     for row, (name, subscriber) in enumerate(SUBSCRIBERS.items()):
         worker = worker_name(name)
         y = row * 102
         wide |= {name: (182, y, 252, 98), worker: (490, y, 108, 98), subscriber.target: (622, y, 178, 98)}
         y = 50 + row * 168
-        tall |= {name: (14, y, 180, 162), worker: (244, y, 116, 62), subscriber.target: (208, y + 78, 152, 84)}
+        height = 94 if subscriber.target == LOYALTY else 84  # The points and their time need a line each.
+        tall |= {name: (14, y, 180, 78 + height), worker: (244, y, 116, 62)}
+        tall[subscriber.target] = (208, y + 78, 152, height)
         routes[f"{RELAY}>{name}"] = [(3, 42), (3, y + 54), (14, y + 54)]
-    return Layout(800, 302, wide), Layout(360, 548, tall, routes)
+    return Layout(800, 302, wide), Layout(360, 558, tall, routes)
 
 
 ROWS = lay_out_rows()
@@ -94,7 +97,7 @@ def draw_subscribers(moment: Moment) -> Diagram:
         worker = worker_name(name)
         if not is_shared:
             boxes.append(subscriber_queue_box(moment, name))
-        boxes += [subscribers.worker_box(moment, worker), subscribers.effect_box(moment, name)]
+        boxes += [subscribers.worker_box(moment, worker), result_box(moment, name)]
         claim, report = components.worker_wires(moment, worker, "jobs" if is_shared else name)
         claim = replace(claim, reply="")  # A reply wouldn't fit.
         wires += [claim, report, subscribers.effect_wire(moment, worker, name)]
@@ -109,6 +112,17 @@ def subscriber_queue_box(moment: Moment, name: str) -> Box:
     return replace(box, cards=cards)
 
 
+def result_box(moment: Moment, name: str) -> Box:
+    """Draw a subscriber's result with the time that it arrived. A repeated result has its count instead."""
+    box = subscribers.effect_box(moment, name)
+    if not box.cards or box.cards[0].tone != "good":
+        return box
+    [card] = box.cards
+    [step] = subscribers.effects(moment, name)
+    label = f"{card.label} {card.note}".strip()
+    return replace(box, cards=[replace(card, label=label, note=f"at {format_duration(step.at_ms)}")])
+
+
 def draw_one_job(moment: Moment) -> Diagram:
     queue = subscribers.queue_box(moment, "jobs", "Queue")
     dead_letters = components.dead_letter_box(moment)
@@ -120,7 +134,7 @@ def draw_one_job(moment: Moment) -> Diagram:
         queue,
         dead_letters,
         subscribers.worker_box(moment, WORKER),
-        *(subscribers.effect_box(moment, name) for name in SUBSCRIBERS),
+        *(result_box(moment, name) for name in SUBSCRIBERS),
     ]
     claim, report = components.worker_wires(moment, WORKER)
     wires = [

@@ -1,6 +1,8 @@
 import pytest
 
+from lessons.authoring.subscribers import SUBSCRIBERS
 from lessons.catalog import contents
+from lessons.chapters.c08_fan_out.diagram import result_box
 from lessons.simulation import facts
 
 
@@ -82,3 +84,20 @@ def test_the_single_job_leaves_the_queue_when_it_is_dead_lettered():
 
     assert not boxes["Queue"].cards
     assert [card.label for card in boxes["Dead-letter queue"].cards] == ["order-1001-paid"]
+
+
+@pytest.mark.parametrize(
+    ("name", "settings", "notes"),
+    [
+        ("one-job", {}, ["at 3 s", "at 3 s", "at 3 s"]),
+        ("queue-each", {}, ["at 3 s", "at 0 s", "at 0 s"]),
+        ("one-job", {"subscriber": "warehouse", "idempotent": False}, ["×3", "at 3 s", "at 3 s"]),
+    ],
+)
+def test_each_result_says_when_it_arrived_or_how_many_times(name, settings, notes):
+    end = play(name, **settings).end
+    cards = [card for subscriber in SUBSCRIBERS for card in result_box(end, subscriber).cards]
+
+    assert [(card.label, card.note) for card in cards] == [
+        *zip(["receipt", "parcel", "204 points"], notes, strict=True)
+    ]
