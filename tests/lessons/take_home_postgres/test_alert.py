@@ -11,7 +11,7 @@ from lessons.take_home_postgres import admin, database, orders, outbox, shop, su
 from lessons.take_home_postgres.charge_attempts import Declined
 
 README = read_source("take_home_postgres/README.md")
-ALERT, CHARGES_ALERT = re.findall(r"```sql\n(.+?)```", README, re.DOTALL)
+_, ALERT, CHARGES_ALERT = re.findall(r"```sql\n(.+?)```", README, re.DOTALL)
 ORDER = {"order_id": 1001, "customer_id": 7, "email": "ada@example.com", "total_kobo": 2_042_500}
 NEW_ORDER = ORDER | {"order_id": 1002}
 

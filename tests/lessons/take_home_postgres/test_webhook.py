@@ -11,6 +11,7 @@ from tests.lessons.take_home_postgres import carts
 
 README = read_source("take_home_postgres/README.md")
 CODE = re.search(r"## Take real payments.+?```python\n(.+?)```", README, re.DOTALL)[1]
+STORE_SESSION = re.search(r"## Take real payments.+?```sql\n(.+?)```", README, re.DOTALL)[1]
 ORDER = {"order_id": 1001, "customer_id": 7, "email": "ada@example.com", "total_kobo": 2_042_500}
 SESSION = {
     "id": "cs_1",
@@ -143,3 +144,24 @@ def test_second_payment_for_an_order_is_an_error(db):
         deliver(db, id="cs_2")
 
     assert events(db) == [ORDER]
+
+
+def store_session(db, old, new):
+    return db.execute(STORE_SESSION, {"order_id": 1001, "old_session_id": old, "new_session_id": new}).rowcount
+
+
+@pytest.mark.parametrize("old", [None, "cs_expired"])
+def test_only_one_of_several_tabs_stores_its_session(db, open_db, old):
+    db.execute("UPDATE carts SET session_id = %s", (old,))
+    tabs = {f"cs_tab_{number}": open_db() for number in range(4)}
+    with ThreadPoolExecutor(4) as pool:
+        stored = list(pool.map(lambda new: store_session(tabs[new], old, new), tabs))
+
+    assert sorted(stored) == [0, 0, 0, 1]
+    assert cart(db)[2] == f"cs_tab_{stored.index(1)}"
+
+
+def test_session_is_not_stored_in_a_cart_that_was_paid_for_meanwhile(db):
+    deliver(db)
+
+    assert (store_session(db, None, "cs_2"), cart(db)) == (0, EMPTY_CART)
