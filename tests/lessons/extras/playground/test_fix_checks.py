@@ -80,8 +80,6 @@ def check_links(query):
     for advice in report.advice:
         if advice.has_numbers:
             problems = take_advice(report, advice).diagnosis.problems
-            if advice.slug == "retries-use-capacity":  # More slots make room for failed runs, but the runs still fail.
-                problems = [each for each in problems if "failed run" not in each.label]
             assert [each.label for each in problems if advice.slug in each.causes] == [], (advice.slug, query)
     return [(advice.slug, advice.has_numbers) for advice in report.advice]
 
