@@ -26,10 +26,11 @@ Shares = dict[int, dict[int, float]]
 
 
 class Match(NamedTuple):
-    """The number of a page's likeliest successor."""
+    """The number of a page's likeliest successor. It `is_fallback` if no new page was paired with the page."""
 
     number: int
     is_sure: bool = False
+    is_fallback: bool = False
 
 
 def match(old: Sequence[Page], new: Sequence[Page], left_out: Set[int]) -> dict[int, Match]:
@@ -41,9 +42,10 @@ def match(old: Sequence[Page], new: Sequence[Page], left_out: Set[int]) -> dict[
         if number not in matches:
             likest = max(row, key=row.__getitem__)
             following = matches.get(number - 1, Match(0)).number + 1
-            matches[number] = Match(likest if row[likest] >= MIN_SHARE else min(following, len(new)))
+            guess = likest if row[likest] >= MIN_SHARE else min(following, len(new))
+            matches[number] = Match(guess, is_fallback=True)
 
-    return matches | {n: Match(matches[n].number) for n in _find_possible_leaks(old, new, left_out, matches)}
+    return matches | {n: matches[n]._replace(is_sure=False) for n in _find_possible_leaks(old, new, left_out, matches)}
 
 
 def _find_possible_leaks(

@@ -16,7 +16,7 @@ def match(old, new, left_out=(), footers=("", "")):
     )
     old, new = ([Page("", text, image_id=text) for text in pages] for pages in texts)
     matches = sorted(page_matching.match(old, new, set(left_out)).items())
-    return " ".join(f"{number}{'' if is_sure else '?'}" for _, (number, is_sure) in matches)
+    return " ".join(f"{number}{'' if is_sure else '?'}" for _, (number, is_sure, _) in matches)
 
 
 def test_new_footer_and_new_page_numbers_leave_matches_sure():

@@ -89,6 +89,24 @@ def test_additions_go_where_the_answers_say(slides, old, new, places, expected):
     assert " ".join(map(describe, list_blocks(write(slides), old, new, places))) == expected
 
 
+@pytest.mark.parametrize(
+    ("old", "new", "expected"),
+    [
+        pytest.param(["a", "b", "c", "x y", "y x"], ["a", "x y", "y x"], ["a:n", "?q", "x y", "y x"], id="alike"),
+        pytest.param(["a", "b", "c", "d e f"], ["a", "d y z"], ["a:n", "?q", "d y z"], id="later page reworded"),
+        pytest.param(["a", "b", "c", "d"], ["a", "x"], ["a:n", "?q", "x"], id="later page rewritten"),
+        pytest.param(["a", "d e", "c", "d e f"], ["a", "d e f g"], ["a:n", "?q", "d e f g"], id="like a later page"),
+        pytest.param(["a", "b e f", "c", "d"], ["a", "w", "b y z"], ["a", "w", "b y z:n", "?q"], id="it remains"),
+    ],
+)
+def test_additions_of_a_gone_page_go_to_the_nearest_earlier_page_that_remains(old, new, expected):
+    new = [new[0], *(f"{page}\n2" for page in new[1:])]  # Each page after the first gets a new picture.
+
+    blocks = list_blocks(write(f"1-3?q:n 4-{len(old)}"), old, new, {3: GONE})
+
+    assert [describe(block).replace("\n2", "") for block in blocks] == expected
+
+
 def test_guess_beyond_the_next_known_page_takes_no_question_past_its_answer():
     old, new = ["a", "b c d", "exercise", "answer"], ["a", "answer", "b x y"]
 
