@@ -5,6 +5,7 @@ from functools import partial
 from textwrap import indent
 
 import pytest
+from markupsafe import Markup
 
 from webapp.classroom.library.editing import deletions, explained_pages, page_edits, slide_edits
 from webapp.classroom.library.editing.slide_edits import Draft, EditError
@@ -15,6 +16,7 @@ from webapp.classroom.slides.plan_syntax import split_blocks
 
 PDFS = {name: [Page(f"{name}/{n}.webp", text) for n, text in enumerate("abccdeef", 1)] for name in ("a.pdf", "b.pdf")}
 QUESTION = "? Why?\n- A\n- [x] B"
+FROM_B = 'Note: From the left-out page "b":'
 OTHER_PDF = "---\n![](b.pdf)"
 
 
@@ -62,7 +64,10 @@ def press(text, button, *arguments):
         (["1\n\nNote: A", "2-8\n\nNote: B"], "move", [1, 8], ["1-8\n\nNote: B\n\nA"]),
         (["1\n\nNote: A", f"2-8\n\n{QUESTION}"], "move", [1, 8], [f"1-8\n\n{QUESTION}\n\nNote: A"]),
         ([f"1\n\n{QUESTION}\nNote: A", "2-8\n\nNote: B"], "move", [1, 8], [f"1-8\n\n{QUESTION}\n\nNote: B\n\nA"]),
-        (["1-2\n\nNote: N", "## Q\nNote: Stays", "3-8"], "leave_out", [2], ["1", "## Q\nNote: Stays", "3-8"]),
+        (["1-2\n\nNote: N", "## Q\nNote: M", "3"], "leave_out", [2], [f"1\n\n{FROM_B}\nN", "## Q\nNote: M", "3"]),
+        (["1", "## Q", "2\n\nNote:\n- N", "3"], "leave_out", [3], [f"1\n\n{FROM_B}\n- N", "## Q", "3"]),
+        ([f"1\n\n{QUESTION}", "2\n\nNote: N"], "leave_out", [2], [f"1\n\n{QUESTION}\n\n{FROM_B}\nN"]),
+        (["2\n\nNote: N", "## Q", "3-8"], "leave_out", [1], ["## Q", f"3\n\n{FROM_B}\nN", "4-8"]),
     ],
 )
 def test_button_rewrites_the_ranges(before, button, arguments, after):
@@ -84,15 +89,50 @@ def test_move_joins_a_decks_notes_however_they_are_written(moved, staying):
     assert [word for word in second.notes if word.isupper()] == ["STAYING", "MOVED"]
 
 
+def test_move_refuses_to_lose_a_word_of_the_notes():
+    text = write("1\n\nNote: <!-- Ask why -->", "2\n\nNote: Stays")  # Without its label, the note is a comment.
+    assert "why" in Draft(text, PDFS).contents[1].notes
+
+    with pytest.raises(EditError, match="would also change another slide"):
+        press(text, page_edits.move, 1, 2)
+
+
+@pytest.mark.parametrize("staying", ["", *DECK_NOTES])
 @pytest.mark.parametrize("page", ["<!-- N -->\n![](a.pdf#page=2)", *(f"![](a.pdf#page=2)\n\n{n}" for n in DECK_NOTES)])
-def test_leave_out_deletes_a_pages_notes_and_says_that_undo_restores_them(page):
-    draft = Draft("---\ntheme: default\n---\n" + write("1\n\nNote: Stays", f"---\n{page.format('N')}", "3"), PDFS)
+def test_leave_out_hands_over_a_decks_notes_however_they_are_written(page, staying):
+    text = "---\ntheme: default\n---\n" + write(f"1\n\n{staying.format('STAYS')}", f"---\n{page.format('N')}", "3")
 
-    edit = page_edits.leave_out(draft, 2)
+    _opening, first, third = Draft(press(text, page_edits.leave_out, 2), PDFS).slides
 
-    assert edit.offer.message.endswith("Its notes are deleted, with any hidden text. Undo restores them.")
-    assert Draft(press(draft.text, page_edits.leave_out, 2), PDFS).contents == draft.contents[:2] + draft.contents[3:]
-    assert page_edits.leave_out(draft, 3).offer.message == "Page 3 is left out."
+    assert re.search('From the left-out page "b":.*\\bN\\b', Markup(first.notes_html).striptags())
+    assert ("STAYS" in first.notes_text, third.notes) == (bool(staying), [])
+
+
+@pytest.mark.parametrize(("index", "heir"), [(1, 3), (2, 1), (3, 3)])
+def test_leave_out_says_which_page_got_the_notes_and_put_back_leaves_them_there(index, heir):
+    text = write("1\n\nNote: ONE", "3\n\nNote: THREE", "5\n\nNote: FIVE")
+    page = Draft(text, PDFS).slides[index]
+
+    message = page_edits.leave_out(Draft(text, PDFS), index).offer.message
+    slides = Draft(press(press(text, page_edits.leave_out, index), page_edits.put_back, 1, page.number), PDFS).slides
+
+    assert message == f"Page {page.number} is left out. Its notes are now on page {heir}."
+    assert [slide.number for slide in slides if page.notes_text in slide.notes_text] == [heir]
+    assert page_edits.leave_out(Draft(write("1-3"), PDFS), 3).offer.message == "Page 3 is left out."
+
+
+@pytest.mark.parametrize("start", ["", "---\ntheme: default\n---\n"], ids=["plan", "deck"])
+@pytest.mark.parametrize(
+    ("title", "shown"),
+    [("", "Page 2"), ("A · B", "A · B"), ("<!-- /outbox -->", "‹!-- /outbox --›"), ("![a](b.png)", "!(a)(b.png)")],
+)
+def test_title_of_a_left_out_page_is_only_text_in_the_notes(start, title, shown):
+    pdfs = {"a.pdf": [Page("1.webp", "a"), Page("2.webp", title)]}
+    text = start + write("1\n\nNote: A", "2\n\nNote: B")
+
+    (change,) = page_edits.leave_out(Draft(text, pdfs), 2).changes
+
+    assert Draft(change.apply(text), pdfs).slides[1].notes_text == f'A\n\nFrom the left-out page "{shown}":\nB'
 
 
 @pytest.mark.parametrize(
@@ -310,11 +350,11 @@ def test_random_presses_lose_nothing_and_show_nothing_private(text, seed):
             continue
         done.add(button)
         changed = Draft(text, PDFS)
-        if button in (slide_edits.add_note, slide_edits.add_slide):
+        adds_label = button is page_edits.leave_out and draft.slides[index].notes
+        if adds_label or button in (slide_edits.add_note, slide_edits.add_slide):
             assert take_stock(changed) > take_stock(draft)
         else:
-            deleted = Counter(draft.contents[index].notes if button is page_edits.leave_out else ())
-            assert take_stock(changed) + deleted == +take_stock(draft)
+            assert take_stock(changed) == take_stock(draft)
         check_pages(button, index, draft, changed)
         plan = lesson_plans.parse(text, PDFS)
         assert not re.search(r"Secret|Only you|\[x]", "".join([plan.html, *(i.title + i.html for i in plan.items)]))
