@@ -258,6 +258,22 @@ def test_the_list_says_if_a_ticked_round_has_no_code_until_another_tab_imports_i
     expect(dialog).not_to_contain_text("isn't stored")
 
 
+def test_the_list_names_the_highest_round_that_has_no_code_on_an_earlier_rounds_page(visit):
+    page, _ = visit("/build?round=2")
+    pass_with(page, sign(2, "mine"))
+    page.goto("/glossary")
+    progress = saved(page)
+    page, _ = visit()
+    import_file(page, json.dumps({**progress, "code": []}).encode())
+    expect(page.locator(".notice.good")).to_be_visible()
+    import_pass(page, sign(1, "mine"))
+    page.goto(ROUND_1)
+
+    button(page, "Download").click()
+
+    expect(page.get_by_test_id("pass-question")).to_contain_text("You passed round 2, but that code isn't stored here.")
+
+
 def test_a_pass_that_was_stored_as_a_draft_says_that_it_may_be_ours_and_stays_last(visit):
     page, _ = visit()
     replaced = {"text": SOLUTIONS[3], "at": "2023-11-14T22:13:20.002Z", "passed": "round 3"}

@@ -26,7 +26,7 @@ function setUpRound(page, signal) {
   const workbench = setUpChecker(page, {
     signal,
     resetMessage: round > 1 ? `The starting code passes round ${round - 1}, but not round ${round}.` : undefined,
-    findLastTicked: () => findChips(page).findLastIndex((chip) => chip.classList.contains("passed")) + 1,
+    findLastTicked: () => [...page.querySelectorAll("nav .chip")].findLastIndex((chip) => chip.matches(".passed")) + 1,
     onReport({ status, published }, source) {
       if (status !== "passed") return;
       workbench.keepPass(source, Boolean(published));
