@@ -223,7 +223,16 @@ def test_a_zip_gives_every_student_a_row_with_feedback_and_a_skipped_row_changes
     assert all(row["feedback"] for row in rows.values())
     [row] = failed.values()
     report = check(version("naive"), ROUNDS[0])
-    assert list(row) == ["status", "rounds_passed", "headline", "published", "feedback", "student", "id"]
+    assert list(row) == [
+        "status",
+        "rounds_passed",
+        "headline",
+        "published",
+        "feedback",
+        "student",
+        "id",
+        "student_best",
+    ]
     assert row["feedback"].split() == f"{report.story} Hint: {report.hint.text}".split()
 
 
@@ -257,6 +266,36 @@ def test_work_that_was_never_checked_has_no_count_that_could_pass_for_a_mark(cap
 
     assert [row["rounds_passed"] for row in rows] == ["", "", "", "0", "0"]
     assert ["0" in line for line in capsys.readouterr().out.splitlines()[1:6]] == [False, False, False, True, True]
+
+
+@pytest.mark.parametrize(
+    ("results", "best"),
+    [
+        ([("passed", 3), ("error", 0)], "3"),
+        ([("failed", 1), ("error", 2), ("skipped", 0)], "2"),
+        ([("failed", 0), ("skipped", 0)], "0"),
+        ([("skipped", 0)], ""),
+        ([("failed", 2), ("unchecked", 0)], ""),
+        ([("passed", 3), ("unchecked", 0)], "3"),
+    ],
+)
+@pytest.mark.parametrize("order", [1, -1])
+def test_each_of_a_students_rows_has_their_best_once_it_is_known(results, best, order):
+    grades = [Grade("a.py", status, rounds, student="Ada", id="31") for status, rounds in results[::order]]
+    others = [Grade("b.py", "failed", 1, student="Team A", id="31"), Grade("c.py", "passed", 3, student="Ada", id="32")]
+
+    rows = csv.DictReader(io.StringIO(write_csv([*grades, *others]).decode("utf-8-sig")))
+
+    assert [row["student_best"] for row in rows] == [best] * len(grades) + ["1", "3"]
+
+
+@pytest.mark.integration
+def test_checkout_txt_is_checked_and_counts_for_the_exit_status(tmp_path, capsys):
+    write(tmp_path, {"ada/a.py": version("idempotent"), "bola/checkout.txt": version("naive")})
+
+    status, rows = check_csv(capsys, tmp_path, "--through", "1")
+
+    assert (status, rows["bola/checkout.txt"]["status"]) == (1, "failed")
 
 
 def test_the_command_points_graders_to_the_page(capsys):

@@ -225,10 +225,39 @@ def test_canvas_ids_are_read_throughout_its_download(names, ids):
         ["ada_2026_1001_a.py", "bola_2026_1002_a.py"],
         ["cs_101_20231234_ada.py", "cs_101_20231235_bola.py"],
         ["hw_3_1001_ada.py", "hw_3_1002_bola.py", "hw_4_1003_chen.py"],
+        ["Ada/hw_3_1001_a.py", "Bo/hw_3_1002_a.pdf"],
+        ["hw_3_1001_ada.py", "hw_3_1002_bola.py", "hw_3_1003_chen.pdf"],
+        ["hw_3_1001_ada.py", "hw_3_1002_bola.pdf", "kim.pdf"],
+        ["hw_3_1001_ada.py", "hw_4_1002_bola.pdf"],
+        ["hw_3_1001_ada/a.py", "hw_3_1002_bola.py"],
+        ["hw_3_1001_ada.pdf", "hw_3_1002_bola.pdf"],
     ],
 )
 def test_dates_and_numbers_in_names_made_by_hand_are_not_ids(names):
     assert list_ids(names) == [name.partition("/")[0] for name in names]
+
+
+@pytest.mark.parametrize("folder", ["", "late/"])
+@pytest.mark.parametrize(
+    ("name", "content"),
+    [("checkout.py", CODE), ("checkout.txt", CODE), ("a.zip", make_zip({"a.py": CODE, "b.md": ""}))],
+    ids=["py", "txt", "zip"],
+)
+def test_one_canvas_students_code_and_other_files_are_one_student(folder, name, content):
+    data = make_zip({f"{folder}obi_LATE_31_4207_{name}": content, f"{folder}obi_LATE_31_4208_notes.pdf": ""})
+
+    [row] = read_download([Entry(("class.zip",), lambda: io.BytesIO(data))]).submissions
+
+    assert (row.student, row.source) == (("obi", "31"), CODE)
+
+
+def test_checkout_txt_is_python_but_other_text_files_are_not():
+    python = ["Checkout.TXT", "checkout (1).txt", "checkout-2.txt", "checkout.txt", "obi_31_4207_checkout.txt"]
+    others = ["checkout notes.txt", "notes.txt", f"Checkout_ada_{ATTEMPT}.txt"]
+
+    rows = read_zip(make_zip(dict.fromkeys(python + others, CODE)))
+
+    assert [path for path, source in rows.items() if source == CODE] == python
 
 
 def test_a_students_photos_are_not_students():

@@ -20,8 +20,8 @@ MAX_FOLDER_DEPTH = 50  # In a zip, the rest of a deeper path counts as one name.
 ENVIRONMENT_MARKER = "pyvenv.cfg"
 """The file that makes its folder a virtual environment."""
 SYSTEM_NAMES = {"__macosx", "__pycache__", "desktop.ini", "thumbs.db"}
-PYTHON_NAME = re.compile(r"\.py([-() \d]*\.txt)?$", re.IGNORECASE)
-"""Notepad adds ".txt", and a second upload or download adds a number before that, as in "checkout.py-1.txt"."""
+PYTHON_NAME = re.compile(r"(\.py|(\.py|checkout)[-() \d]*\.txt)$", re.IGNORECASE)
+"""Notepad puts ".txt" after ".py" or in its place, and a second copy gets a number, as in "checkout.py-1.txt"."""
 COMPRESSIONS = (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED)  # `zipfile` can't limit what the others unpack to.
 ENCRYPTED_FLAG = 0x1
 

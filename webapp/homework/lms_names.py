@@ -90,18 +90,25 @@ def _remove_titles(named: dict[Parts, NamedItem]) -> dict[Parts, NamedItem]:
 def _find_canvas_items(
     entries: Sequence[Entry], wrappers: Sequence[Parts], taken: dict[Parts, NamedItem]
 ) -> dict[Parts, NamedItem]:
-    """People and cameras also put two numbers in a name, so some folder with such code must have two students."""
+    """People and cameras also put two numbers in a name, so some folder with such code must have two students.
+
+    The exception is a download that has only one student's files.
+    """
     fitting = {}
     for entry in entries:
         outside = taken[entry.parts].parts[:-1] if entry.parts in taken else entry.parts
         fitting[entry.parts] = [item for item in _match_path(outside, CANVAS) if item.parts not in wrappers]
     files = {entry.parts for entry in entries if entry.open}
     by_folder = defaultdict(list)
-    for items in fitting.values():
+    uploads: dict[Parts, NamedItem] = {}  # For each path, the outermost file or zip that has such a name.
+    for path, items in fitting.items():
         for item in items:
             if item.parts in files or is_zip(item.parts[-1]):  # Canvas makes no folders.
                 by_folder[item.folder].append(item)
-    if len(files) > 1 and not any(_has_code(items) and _has_two_students(items) for items in by_folder.values()):
+                uploads.setdefault(path, item)
+    is_class = any(_has_code(items) and _has_two_students(items) for items in by_folder.values())
+    is_one_student = files <= uploads.keys() and _is_one_submission({uploads[path] for path in files})
+    if len(files) > 1 and not (is_class or is_one_student):
         return {}
     folders = {folder for folder, items in by_folder.items() if _has_code(items) or _has_two_students(items)}
     named = {}
@@ -109,6 +116,11 @@ def _find_canvas_items(
         if found := next((item for item in items if item.folder in folders), None):
             named[path] = found
     return named
+
+
+def _is_one_submission(items: set[NamedItem]) -> bool:
+    """Only one item may be code, because "hw_3_1001_ada.py" and "hw_3_1002_bola.py" also look like one student's."""
+    return len({(item.folder, item.student) for item in items}) == 1 and sum(_has_code([item]) for item in items) == 1
 
 
 def _has_code(items: Sequence[NamedItem]) -> bool:
