@@ -3,6 +3,7 @@
 import csv
 import io
 import json
+import os
 import re
 import subprocess
 import sys
@@ -163,6 +164,22 @@ def test_an_export_gets_its_marks_and_follows_the_rounds_that_are_set(open_page,
     page.get_by_role("button", name="Clear").click()
     expect(page.locator("#gradebook")).to_be_hidden()
     expect(page.locator("#gradebook")).not_to_contain_text("Adá")
+
+
+def test_moodle_gets_the_time_of_the_exports_file_unless_that_is_in_the_future(open_page, tmp_path):
+    export = tmp_path / "worksheet.csv"
+    export.write_text("ID,Name,Note,Maximum,Date (note),Feedback\nParticipant 31,Ada,,1,8 mai 2020,Bien\n")
+    page = open_page(URL)
+    page.get_by_label("Rounds set: 1 to").select_option("1")
+    page.evaluate(DROP, {"Ada_31_assignsubmission_file_checkout.txt": read_version("idempotent") + "\nMINE = 1\n"})
+    wait_until_graded(page)
+
+    for saved_at_s, date in [(1_600_000_000, "2020-09-13T12:26:40Z"), (4_000_000_000, "8 mai 2020")]:
+        os.utime(export, (saved_at_s, saved_at_s))
+        page.set_input_files("#export", export)
+        fill_column(page, "Note")
+
+        assert download_gradebook(page)[1].decode() == f"ID,Name,Note,Date (note)\r\nParticipant 31,Ada,1,{date}\r\n"
 
 
 def test_a_file_that_says_it_is_unreadable_still_shows_its_rounds(open_page):

@@ -1,10 +1,12 @@
 """Filling a gradebook's export. No student's file runs here."""
 
+import base64
 import csv
 import io
 import json
 import random
 from collections import Counter
+from dataclasses import asdict
 from types import SimpleNamespace
 
 import pytest
@@ -84,8 +86,7 @@ def test_only_assignments_are_offered(text, system, titles):
         (
             MOODLE,
             graded(2, "32", "Bola Ojo"),
-            "\ufeffIdentifier,Full name,Username,Status,Grade,Maximum grade,Last modified (grade),Feedback comments\r\n"
-            "Participant 32,Bola Ojo,bola,Submitted,2,3.00,-,\r\n",
+            "\ufeffIdentifier,Full name,Grade,Last modified (grade)\r\nParticipant 32,Bola Ojo,2,-\r\n",
         ),
         (
             BLACKBOARD,
@@ -146,14 +147,56 @@ def test_a_blackboard_column_must_be_shown_as_a_score(display):
         fill_last(BLACKBOARD.replace("Pts: 3 Score", f"Pts: 3 {display}"), graded(3, "aobi"))
 
 
-def test_a_grade_that_moodle_has_locked_is_left():
-    text = (
-        "Identifier,Full name,Status,Grade,Maximum grade,Grade can be changed\nParticipant 31,Ada,Submitted,,3.00,No\n"
-    )
+def make_worksheet(later):
+    """Return Ada's worksheet, given the `{title: cell}` after the maximum."""
+    cells = {"ID": "P 31", "Name": "Ada", "Status (a)": "x", "Note": "", "Max": "3,00", **later}
+    return "\n".join(";".join(line) for line in (cells, cells.values()))
 
-    filled, [outcome] = fill_last(text, graded(3))
+
+@pytest.mark.parametrize("no", ["No", "Nein", "Não", "Нет", "Ні", "Όχι", "Nu", "Ez", "否", "아니오", "لا"])
+@pytest.mark.parametrize("workflow", [{}, {"Workflow": "In review"}])
+def test_a_grade_that_moodle_has_locked_is_left_in_any_language(no, workflow):
+    filled, [outcome] = fill_last(make_worksheet({**workflow, "Open": no, "Date (grade)": "-"}), graded(3))
 
     assert (filled, outcome.reason) == ([], "Moodle says that this grade can't be changed.")
+
+
+def test_an_answer_or_a_comment_of_no_locks_nothing():
+    later = {"Open": "Yes", "Date (work)": "-", "Online text": "No", "Date (grade)": "-", "Feedback": "No"}
+
+    assert fill_last(make_worksheet(later), graded(3))[0] == ["P 31;Ada;3;-"]
+
+
+def fill_on_page(text, saved_at_ms):
+    """Return the lines of the page's file, in which Ada gets a 3."""
+    rows = json.dumps([{"grade": asdict(graded(3).grade)}])
+    reply = json.loads(page.fill_gradebook(SimpleNamespace(to_bytes=text.encode), 0, rows, 3, saved_at_ms))
+    return base64.b64decode(reply["base64"]).decode().splitlines()
+
+
+DATE = "Freitag, 8. Januar 2027, 11:00"
+SAVED_AT_MS = 1_799_452_805_900
+SAVED_AT = "2027-01-09T00:00:05Z"
+
+
+@pytest.mark.parametrize(
+    ("later", "title", "cell"),
+    [
+        ({"Date (work)": DATE, "Date (grade)": DATE, "Feedback": "See page 2"}, ";Date (grade)", f";{SAVED_AT}"),
+        ({"Date (work)": DATE, "Text": DATE, "Date (grade)": "-", "Feedback": DATE}, ";Date (grade)", ";-"),
+        ({"修改（提交）": "-", "修改（评分）": "2027年01月8日", "反馈": "好"}, ";修改（评分）", f";{SAVED_AT}"),
+        ({"تعديل (التقدير)": "٨ يناير ٢٠٢٧"}, ";تعديل (التقدير)", f";{SAVED_AT}"),
+        # Moodle refuses the next two files, which lack the grade's date, so it changes no feedback.
+        ({"Date (grade)": DATE, "Feedback (text)": "Good"}, ";Feedback (text)", ";Good"),
+        ({"Date": DATE, "Feedback": "Good"}, "", ""),
+    ],
+)
+def test_moodle_gets_only_one_later_column_which_is_chosen_by_its_title(later, title, cell):
+    assert fill_on_page(make_worksheet(later), SAVED_AT_MS) == [f"ID;Name;Note{title}", f"P 31;Ada;3{cell}"]
+
+
+def test_moodles_date_is_kept_if_the_exports_time_is_not_known():
+    assert fill_on_page(make_worksheet({"Date (grade)": DATE}), 0)[1] == f"P 31;Ada;3;{DATE}"
 
 
 GERMAN = "ID;Vollständiger Name;Status;Bewertung;Bestwertung\nTeilnehmer/in31;Ada Obi;Abgegeben;;3,00\n"
@@ -193,7 +236,7 @@ def test_a_moodle_groups_file_does_not_join_the_files_of_the_student_who_has_the
 
     filled, outcomes = fill_last(MOODLE, *files[::order])
 
-    assert filled == ["Participant 32,Bola Ojo,bola,Submitted,1,3.00,-,"]
+    assert filled == ["Participant 32,Bola Ojo,1,-"]
     assert [(item.student, item.rounds, item.reason) for item in outcomes[::order]] == [
         ("Bola Ojo", 1, ""),
         ("Team A", 3, "The names differ, so this may be a group's ID."),
@@ -287,6 +330,9 @@ def test_if_nobody_matches_the_step_is_never_to_get_the_same_download_again(text
     ("text", "maximum"),
     [
         (CANVAS.replace("3.00", "30.00"), "30.00"),
+        (CANVAS.replace("3.00", "30"), "30"),
+        (GERMAN.replace("3,00", "30"), "30"),
+        (BLACKBOARD.replace("Pts: 3 Score", "Pts: 30 Score"), "30"),
         (CANVAS.replace("3.00", "3.50"), "3.50"),
         (GERMAN.replace("3,00", "100,00"), "100,00"),
         (BLACKBOARD.replace("Pts: 3 Score", "Pts: 10"), "10"),
@@ -364,7 +410,7 @@ def test_a_file_that_is_not_a_whole_export_is_refused_with_the_cause(data, cause
 def test_a_worksheet_can_hold_a_long_essay():
     text = MOODLE.replace("-,\n", f"-,{'x' * 200_000}\n", 1)
 
-    assert fill_last(text, graded(1, "32", "Bola Ojo"))[0] == ["Participant 32,Bola Ojo,bola,Submitted,1,3.00,-,"]
+    assert fill_last(text, graded(1, "32", "Bola Ojo"))[0] == ["Participant 32,Bola Ojo,1,-"]
 
 
 CELLS = ["", "", " ", "Needs Grading", "EX", "N/A", "0", "2,50", "-1", "=A1", "007", 'a "b"', "x;\ty", "é\r\n😀\u2028"]
@@ -390,7 +436,7 @@ def test_the_filled_file_has_no_grade_but_the_listed_marks():
         ids = [str(id) for id in rng.sample(range(1, 30), 8)]
         rows = [make_row(id, *rng.choices(CELLS, k=3)) for id in ids]
         marks = {id: rng.randrange(4) for id in [*rng.sample(ids, 5), "99"]}
-        kept = range(len(header)) if system == "Moodle" else [0, 1, 3]
+        kept = [0, 1, 3]
         expected = [[header[position] for position in kept]]
         wanted = {}
         without_file = 0
