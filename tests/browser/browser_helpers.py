@@ -15,6 +15,10 @@ from typing import Self
 import pytest
 from playwright.sync_api import Page, ViewportSize, expect
 
+from lessons.authoring import params
+from lessons.authoring.address import build_url
+from lessons.catalog import contents
+
 ROOT = Path(__file__).resolve().parents[2]
 CHROMIUM_NAMES = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
 INSTRUCTOR_KEY = "the-instructor-key-of-these-tests"
@@ -92,6 +96,12 @@ class Server:
 def find_chromium() -> str | None:
     """Return the path in QUEUE_LAB_CHROMIUM, or else that of a Chromium on the PATH."""
     return os.environ.get("QUEUE_LAB_CHROMIUM") or next(filter(None, map(shutil.which, CHROMIUM_NAMES)), None)
+
+
+def first_picture_url(slug: str) -> str:
+    """Return the full address in a chapter's first `{{ scene }}`. The chapter's own address opens at step 1."""
+    scene = contents.chapter(slug).scenes[0]
+    return build_url(f"/{slug}", {**params.to_query(scene.params), "step": scene.step, "scene": scene.id})
 
 
 def too_small(page: Page) -> list[str]:

@@ -1,13 +1,13 @@
 """Every chapter, and one page of each other kind, passes axe and fits the screen."""
 
 import pytest
-from browser_helpers import DESKTOP, NARROWEST, SIDEWAYS_PHONE
+from browser_helpers import DESKTOP, NARROWEST, SIDEWAYS_PHONE, first_picture_url
 from playwright.sync_api import expect
 
 from lessons.catalog import contents
 
-CHAPTERS = [f"/{chapter.slug}" for chapter in contents.pages()]
-PATHS = [*CHAPTERS, "/", "/practice/sms-consumer?crash=once", "/progress", "/glossary", "/teach"]
+CHAPTERS = [first_picture_url(page.slug) if page.scenes else f"/{page.slug}" for page in contents.pages()]
+PATHS = [*CHAPTERS, "/redelivery", "/", "/practice/sms-consumer?crash=once", "/progress", "/glossary", "/teach"]
 
 
 @pytest.mark.parametrize(
@@ -30,7 +30,7 @@ def test_pages_pass_axe_and_do_not_scroll_sideways(open_page, violations, viewpo
 
 
 def test_axe_ignores_a_card_that_is_fading_in_but_reports_faint_text(open_page, violations):
-    page = open_page("/dead-letters")
+    page = open_page("/dead-letters?step=first-claim")
     page.locator("#stage .fresh").first.evaluate(
         """(card) => {
           card.replaceWith(card.cloneNode(true)); // This restarts the card's animation.

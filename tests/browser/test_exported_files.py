@@ -111,7 +111,10 @@ def test_every_step_of_a_file_is_the_same_as_on_the_live_page(address, export, o
             expect(page.locator("#step-number")).to_have_text(str(position))
             fields = "&".join([*settings, *tabs, "view=embed", "step=1", f"move={position - 1}"])
             shown = page.locator("#stage").evaluate("stage => stage.outerHTML")
-            assert read_stage(shown) == read_stage(fetch(f"{server.url}{path}?{fields}")), (tab, position)
+            live = fetch(f"{server.url}{path}?{fields}")
+            if position == 1:  # Only a live page says that Python runs on the server.
+                live = re.sub(r"<code>Python runs .*?</a>", "", live, flags=re.DOTALL)
+            assert read_stage(shown) == read_stage(live), (tab, position)
             page.keyboard.press("PageDown")
 
 

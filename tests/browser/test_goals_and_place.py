@@ -46,9 +46,9 @@ def test_a_ticked_goal_is_earned_only_by_picking_a_run_that_reaches_it(visit):
 
 def test_the_place_is_saved_for_another_scene_or_run_but_not_for_a_step(visit):
     page, _ = visit("/redelivery?pace=20")
-    page.locator(".scene[data-scene=break-this-worker]").evaluate("(scene) => scene.scrollIntoView()")
-    expect(page.locator("#stage")).to_have_attribute("data-scene", "break-this-worker")
-    assert "scene=break-this-worker" in saved(page)["place"]
+    page.locator(".scene[data-scene=ack-first-instead]").evaluate("(scene) => scene.scrollIntoView()")
+    expect(page.locator("#stage")).to_have_attribute("data-scene", "ack-first-instead")
+    assert "scene=ack-first-instead" in saved(page)["place"]
 
     page.locator(".scene.current .crash-listing a.gap").first.click()
     expect(page.locator(".scene.current .goal-feedback p")).to_be_visible()

@@ -1,7 +1,7 @@
 """The row that holds a question's links never moves the playback buttons or resizes the diagram."""
 
 import pytest
-from browser_helpers import PHONE, SMALL_PHONE, wait_for_stage
+from browser_helpers import PHONE, SMALL_PHONE, first_picture_url, wait_for_stage
 from playwright.sync_api import ViewportSize, expect
 
 from lessons.catalog import contents
@@ -66,7 +66,7 @@ def test_the_layout_is_the_same_on_the_steps_before_and_after_a_question(open_pa
 @pytest.mark.sample("phone")
 @in_each_window
 def test_next_stays_under_the_pointer_when_the_controls_replace_the_links(open_page, window):
-    page = open_stage(open_page, "/retries", window)
+    page = open_stage(open_page, first_picture_url("retries"), window)
     expect(page.locator(".question-links")).to_be_visible()
     forward = page.get_by_test_id("forward")
     place = forward.bounding_box()
@@ -83,7 +83,8 @@ def test_next_stays_under_the_pointer_when_the_controls_replace_the_links(open_p
     "choice", [".options button", "#skip-question", "[data-skips-to]"], ids=["answer", "skip", "explanation"]
 )
 def test_answering_or_skipping_a_question_keeps_the_layout(open_page, choice, window):
-    page = open_stage(open_page, "/dead-letters?pace=20", window)  # This run has no controls to fill the row.
+    url = first_picture_url("dead-letters")  # This run has no controls to fill the row.
+    page = open_stage(open_page, f"{url}&pace=20", window)
     links = page.locator(".question-links")
     expect(links).to_be_visible()
     layout = measure_layout(page)
@@ -98,10 +99,18 @@ def test_answering_or_skipping_a_question_keeps_the_layout(open_page, choice, wi
 
 @pytest.mark.slow
 @in_each_window
-@pytest.mark.parametrize("url", ["/retries", "/idempotent-consumer"])
-def test_pause_appears_in_the_place_of_play(open_page, url, window):
-    page = open_stage(open_page, f"{url}?pace=5000", window)
+@pytest.mark.parametrize(
+    ("url", "label"),
+    [
+        ("/retries?scene=wait-then-retry", "Play"),
+        ("/fan-out?scene=two-updates", "Play to here"),
+        ("/redelivery?scene=redelivery", "Play from start"),
+    ],
+)
+def test_pause_appears_in_the_place_of_play(open_page, url, label, window):
+    page = open_stage(open_page, f"{url}&pace=5000", window)
     play = page.get_by_test_id("play")
+    expect(play).to_have_text(label)
     place = play.bounding_box()
 
     play.click()
@@ -112,7 +121,7 @@ def test_pause_appears_in_the_place_of_play(open_page, url, window):
 
 @pytest.mark.slow
 def test_the_links_fit_in_the_row_on_a_small_phone(open_page):
-    page = open_stage(open_page, "/retries", SMALL_PHONE)
+    page = open_stage(open_page, first_picture_url("retries"), SMALL_PHONE)
     layout = measure_layout(page)
 
     page.get_by_test_id("back").click()

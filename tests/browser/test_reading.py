@@ -3,7 +3,15 @@
 from itertools import pairwise
 
 import pytest
-from browser_helpers import DESKTOP, LARGE_DESKTOP, LARGE_MONITOR, MONITOR, delayed_network, wait_for_scrolling
+from browser_helpers import (
+    DESKTOP,
+    LARGE_DESKTOP,
+    LARGE_MONITOR,
+    MONITOR,
+    delayed_network,
+    first_picture_url,
+    wait_for_scrolling,
+)
 from playwright.sync_api import expect
 
 from lessons.catalog import contents
@@ -115,7 +123,10 @@ def test_nothing_recedes_in_print_or_without_javascript(open_page, js, media):
 @pytest.mark.sample("dark")
 @pytest.mark.parametrize("scheme", ["light", "dark"])
 def test_receded_text_has_enough_contrast(open_page, violations, scheme):
-    assert violations(open_page("/idempotent-consumer", color_scheme=scheme, reduced_motion="reduce")) == []
+    assert (
+        violations(open_page(first_picture_url("idempotent-consumer"), color_scheme=scheme, reduced_motion="reduce"))
+        == []
+    )
 
 
 @pytest.mark.slow
