@@ -211,9 +211,12 @@ def test_back_shows_the_latest_text_in_an_earlier_visit_to_the_editor(page):
     press(page, "Present")
     with page.expect_event("load"):
         page.get_by_role("link", name="Exit").click()
+    with page.expect_event("load"):
+        page.get_by_role("link", name="Edit", exact=True).click()
     latest = type_at_the_end(page, "B")
     save(page)
 
+    page.go_back()
     page.go_back()
     page.go_back()
 

@@ -5,11 +5,15 @@ from string import ascii_letters
 
 import pytest
 from browser_helpers import PHONE, PROJECTOR, delayed_network
+from classroom_helpers import find_screen
 from playwright.sync_api import expect
 
 TALK = "/teach/plans/30-minutes/present"
-FIRST_RUN = f"{TALK}?screen=3"
-BACKOFF_RUN = f"{TALK}?screen=20"
+FIRST = find_screen("/sync-checkout/pay-again")
+BACKOFF = find_screen("/retries?step=recovery", "90-minutes")
+WORKER_VOTE = find_screen("/redelivery?crash=none")
+FIRST_RUN = f"{TALK}?screen={FIRST}"
+BACKOFF_RUN = f"/teach/plans/90-minutes/present?screen={BACKOFF}"
 # For each character on a line's later rows, how far it is to the right of the line's first character.
 INDENTS_OF_WRAPPED_ROWS = """(lines) => lines.flatMap((line) => {
   const boxes = [];
@@ -49,9 +53,14 @@ def expect_screen(page, number):
     expect(page.locator("#position")).to_have_text(re.compile(f"^{number} of"))
 
 
-def jump(page, title):
+def find_slide(page, number):
+    """Return the list's link to the slide that starts at this screen."""
+    return slides(page).get_by_role("link", name=re.compile(rf"^{number} "))
+
+
+def jump(page, number):
     press(page, "g")
-    link = slides(page).get_by_role("link", name=title)
+    link = find_slide(page, number)
     url = link.get_attribute("href")
     link.click()
     expect(page).to_have_url(url)
@@ -74,15 +83,18 @@ def test_a_jump_keeps_full_screen_the_notes_and_the_chosen_crash(open_page, viol
     page = open_page(f"{TALK}?panel=notes")
     press(page, "f")
     page.wait_for_function("() => document.fullscreenElement")
-    jump(page, "Break this worker")
+    jump(page, WORKER_VOTE)
     page.locator("#crash-A").click()
     expect(page.locator(".run-title")).to_contain_text("Crash A")
+    expect(page).to_have_url(re.compile("crash="))
+    crash = re.search(r"crash=\d+A", page.url)[0]
+    outbox = find_screen("/outbox/one-transaction")
 
-    jump(page, "What to remember")
+    jump(page, outbox)
 
-    expect(page.locator("main h2")).to_have_text("What to remember")
+    expect_screen(page, outbox)
     expect(page.locator("#class-notes")).to_be_visible()
-    assert "crash=6A" in page.url
+    assert crash in page.url
     assert page.evaluate("document.fullscreenElement !== null")
     press(page, "g")
     assert violations(page) == []
@@ -97,12 +109,12 @@ def test_a_jump_keeps_full_screen_the_notes_and_the_chosen_crash(open_page, viol
 def test_every_clicker_key_works_after_the_list_closes(open_page, keys):
     page = open_page(FIRST_RUN)
     page.locator("#position").click()
-    expect(slides(page).get_by_role("link", name="Ada is charged twice")).to_be_focused()
+    expect(find_slide(page, FIRST)).to_be_focused()
 
     press(page, *keys)
 
     expect(slides(page)).to_be_hidden()
-    number = 3
+    number = FIRST
     for key, move in CLICKER_MOVES.items():
         press(page, key)
         number += move
@@ -116,7 +128,7 @@ def test_every_clicker_key_takes_the_focus_from_a_clicked_control(open_page, con
         page = open_page(f"{BACKOFF_RUN}&panel=code")
         page.locator(control).click()
         press(page, key)
-        expect_screen(page, 20 + move)
+        expect_screen(page, BACKOFF + move)
         expect(page.locator(control)).not_to_be_focused()
 
 
@@ -132,7 +144,7 @@ def test_space_is_next_after_a_click_on_the_single_keys_label_only_if_shortcuts_
     label.click()
     press(page, "Space")
 
-    expect_screen(page, 4)
+    expect_screen(page, FIRST + 1)
     expect(page.locator("#single-keys")).to_be_checked()
 
 
@@ -148,7 +160,7 @@ def test_a_clicked_button_gives_up_space_after_what_if_has_focused_it_again(open
 
     press(page, "Space")
 
-    expect_screen(page, 4)
+    expect_screen(page, FIRST + 1)
     assert page.evaluate("document.fullscreenElement !== null")
 
 
@@ -175,7 +187,7 @@ def test_a_clicked_button_takes_space_once_tab_has_reached_it(open_page):
     press(page, "Tab", "Space")
 
     page.wait_for_function("() => !document.fullscreenElement")
-    expect_screen(page, 3)
+    expect_screen(page, FIRST)
 
 
 @pytest.mark.slow
@@ -188,7 +200,7 @@ def test_a_clicked_pane_scrolls_once_tab_has_reached_it(open_page):
     press(page, "Shift+Tab", "Tab", "ArrowUp")
 
     expect(log).not_to_have_js_property("scrollTop", position)
-    expect_screen(page, 20)
+    expect_screen(page, BACKOFF)
 
 
 @pytest.mark.slow
@@ -208,11 +220,11 @@ def test_a_clicked_button_takes_space_once_tab_has_reached_it_from_the_what_if_f
 @pytest.mark.slow
 def test_a_slide_that_was_clicked_earlier_keeps_the_lists_keys(open_page):
     page = open_page(FIRST_RUN)
-    jump(page, "Ada places an order")
+    jump(page, FIRST - 1)
 
     press(page, "g", "ArrowDown", "Space")
 
-    expect_screen(page, 3)
+    expect_screen(page, FIRST)
 
 
 def test_letters_other_than_g_do_nothing_while_the_list_is_open(open_page):
@@ -221,7 +233,7 @@ def test_letters_other_than_g_do_nothing_while_the_list_is_open(open_page):
 
     for letter in sorted(set(ascii_letters) - set("gG")):
         press(page, letter)
-        expect(slides(page).get_by_role("link", name="Ada is charged twice")).to_be_focused()
+        expect(find_slide(page, FIRST)).to_be_focused()
         assert not is_blank(page)
 
     press(page, "G")
@@ -238,7 +250,7 @@ def test_the_space_after_a_word_does_not_choose_a_slide(open_page):
 
     expect(slides(page)).to_be_visible()
     press(page, "ArrowUp", "Space")
-    expect_screen(page, 2)
+    expect_screen(page, FIRST - 1)
     press(page, "g", "x", "Escape", "g", "Space")  # Space also works again in a reopened list.
     expect(slides(page)).to_be_hidden()
 
@@ -269,7 +281,7 @@ def test_tabbing_out_of_the_list_closes_it(open_page):
 @pytest.mark.parametrize("target", ["#crash-C", ".kicker"])
 def test_a_double_click_on_a_slide_does_not_click_or_select_what_appears_under_it(open_page, target):
     page = open_page(FIRST_RUN)
-    jump(page, "Break this worker")
+    jump(page, WORKER_VOTE)
     vote_url = page.url
 
     page.locator(target).hover()
@@ -289,7 +301,7 @@ def test_next_closes_the_list_and_moves_on(open_page):
     expect(slides(page)).to_be_visible()
     press(page, "PageDown")
 
-    expect_screen(page, 4)
+    expect_screen(page, FIRST + 1)
     expect(slides(page)).to_be_hidden()
 
 
@@ -299,13 +311,13 @@ def test_a_jump_waits_its_turn_and_a_late_screen_leaves_the_list_open(open_page)
     with delayed_network(page):
         press(page, "PageDown", "g", "ArrowUp", "Enter", "PageUp", "g", "End")
 
-    expect_screen(page, 1)
+    expect_screen(page, FIRST - 2)
     expect(slides(page).get_by_role("link").last).to_be_focused()
 
 
-@pytest.mark.sample("Ada places an order-2")
-@pytest.mark.parametrize(("title", "number"), [("Ada places an order", 2), ("Ada is charged twice", 3)])
-def test_a_jump_ends_what_if_but_closing_the_list_does_not(open_page, title, number):
+@pytest.mark.sample("another slide")
+@pytest.mark.parametrize("number", [FIRST - 1, FIRST], ids=["another slide", "the same slide"])
+def test_a_jump_ends_what_if_but_closing_the_list_does_not(open_page, number):
     page = open_page(FIRST_RUN)
     take_over_run(page)
     press(page, "g")
@@ -314,7 +326,7 @@ def test_a_jump_ends_what_if_but_closing_the_list_does_not(open_page, title, num
     expect(slides(page)).to_be_hidden()
     expect(page.locator("#detour")).to_be_visible()
 
-    jump(page, title)
+    jump(page, number)
 
     expect(page.locator("#detour")).to_be_hidden()
     press(page, "Space")
@@ -343,7 +355,7 @@ def test_a_mouse_can_close_the_list_and_reach_its_last_slide(open_page, viewport
 
 def test_a_key_or_a_click_on_a_blank_screen_only_brings_it_back(open_page):
     page = open_page(FIRST_RUN)
-    for number, key in enumerate(["b", ".", "g", "w", "Escape", *CLICKER_MOVES], start=4):
+    for number, key in enumerate(["b", ".", "g", "w", "Escape", *CLICKER_MOVES], start=FIRST + 1):
         press(page, "b")
         assert is_blank(page)
         press(page, key)
@@ -355,6 +367,24 @@ def test_a_key_or_a_click_on_a_blank_screen_only_brings_it_back(open_page):
     assert is_blank(page)
     page.mouse.click(2, 2)
     assert not is_blank(page)
+
+
+@pytest.mark.parametrize("refusals", [0, 1], ids=["at once", "at the first key, as in Safari"])
+def test_a_presentation_keeps_the_display_awake(open_page, refusals):
+    page = open_page(FIRST_RUN)
+    page.add_init_script(
+        f"""window.requests = [];
+        WakeLock.prototype.request = async (type) => {{
+          if (requests.push(type) <= {refusals}) throw new DOMException("Permission was denied", "NotAllowedError");
+          return {{}};
+        }}"""
+    )
+    page.reload()
+
+    press(page, "PageDown", "PageDown")
+
+    expect_screen(page, FIRST + 2)
+    assert page.evaluate("requests") == ["screen"] * (refusals + 1)
 
 
 def test_blank_keeps_what_if_open(open_page):
@@ -424,7 +454,8 @@ def test_zooming_in_does_not_squeeze_the_text_around_a_diagram(open_page):
 @pytest.mark.slow
 def test_the_slides_on_dead_letters_show_the_problem_the_fixes_and_the_replay(open_page):
     page = open_page("/teach/plans/dead-letters/present", viewport=PROJECTOR)
-    jump(page, "You're on call")
+    press(page, "g")
+    slides(page).get_by_role("link", name="You're on call").click()
     expect(page.get_by_test_id("outcome")).to_have_text("2 dead letters")
 
     press(page, "PageDown")

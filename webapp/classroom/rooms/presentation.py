@@ -10,14 +10,30 @@ def list_screens(plan: Plan, crash: str | None = None) -> list[flow.State]:
     `crash` is a key from `list_crashes`, and picks the winner of one crash vote. Every other crash vote plays a crash
     that reaches its goal.
     """
+    return [press.state for press in list_presses(plan, crash)]
+
+
+def list_presses(plan: Plan, crash: str | None = None) -> list[flow.Move]:
+    """Return each state of `list_screens`, with a label that says what the press that leads to it does."""
     state = flow.State()
-    states = [state]
+    presses = [flow.Move("", state)]
+    leaving = ""  # One press can make several of a class's moves. The move that leaves an item says the most.
     while state.phase != "wrap_up":
         leaders = tuple(letter for key, letter in list_crashes(plan, state.item).items() if key == crash)
         votes = flow.RoundSummary(turnout=1, correct_share=None, leaders=leaders)
-        state = flow.next_move(plan, state, votes, now=0).state
-        states.append(state)
-    return [state for state in states if needs_screen(plan, state)]
+        move = flow.next_move(plan, state, votes, now=0)
+        if move.state.item != state.item or state.phase in ("lobby", "working"):
+            leaving = leaving or move.label
+        label = move.label
+        if move.state.phase == "results":  # Nobody has voted, so there are no results.
+            label = "Show the answer"
+        elif state.phase == "closed" and move.state.poll.crash:  # A class's label has the letter.
+            label = "Play the crash that you chose" if leaders else "Play the answer"
+        state = move.state
+        if needs_screen(plan, state):
+            presses.append(flow.Move(leaving or label, state))
+            leaving = ""
+    return presses
 
 
 def find_first_screens(screens: list[flow.State]) -> dict[int, int]:

@@ -35,7 +35,7 @@ FRAGMENTS: dict[View, tuple[str, ...]] = {
     "speaker": (*_INSTRUCTOR_FRAGMENTS, "stage", "hands", "outline", "settings", "continued", "devices", "network"),
     "remote": (*_INSTRUCTOR_FRAGMENTS, "continued", "devices"),
 }
-MAX_NEXT_CHARACTERS = 120  # Of the text after a pause, on the speaker's Next button.
+MAX_NEXT_CHARACTERS = 120  # Of the text after a pause, where the speaker is told what Next does.
 KEEPALIVE_S = 5.0
 # Votes and check-ins don't change a room's version, so they wake no student. Instructor views re-read them this often.
 COUNTS_INTERVAL_S = 1.0
@@ -79,6 +79,19 @@ def build_presentation_context(plan: Plan, state: flow.State, panel: str | None)
     return _build_screen_context(plan, state, "presentation", Tally({}, Counter()), panel)
 
 
+def build_cues(plan: Plan, state: flow.State, move: flow.Move | None) -> dict[str, str]:
+    """Return what only the speaker is told: the `place` in the item, and the `next_caption` that `move` leads to."""
+    return {"place": _describe_place(plan, state), "next_caption": _describe_next_step(plan, state, move)}
+
+
+def render_cues(plan: Plan, state: flow.State, press: flow.Move | None) -> Markup:
+    """Render Now and Next for a presentation's Notes window. `press` is None on the last screen."""
+    item = state.find_item(plan)
+    caption = _describe_step(item.url_at(state.step)) if state.step and state.phase in ("showing", "voting") else ""
+    context = {"plan": plan, "state": state, "item": item, "caption": caption, "press": press}
+    return Markup(render_template("classroom/_cues.html", **context, **build_cues(plan, state, press)))
+
+
 def _build_screen_context(plan: Plan, state: flow.State, view: View, tally: Tally, panel: str | None) -> dict[str, Any]:
     item = state.find_item(plan)
     is_voting = state.phase in ("voting", "closed")
@@ -116,6 +129,7 @@ def _build_context(snapshot: service.Snapshot, view: View) -> dict[str, Any]:
     state = room.state
     panel = state.panel if view == "projector" else None
     lists_items = view == "student" and state.phase in ("wrap_up", "ended")
+    cues = build_cues(room.plan, state, snapshot.moves.get("next")) if view in PRIVATE_VIEWS else {}
     return _build_screen_context(room.plan, state, view, snapshot.tally, panel) | {
         "room": room,
         "shown_items": list_shown_items(*service.list_shown_screens(room)) if lists_items else [],
@@ -130,21 +144,35 @@ def _build_context(snapshot: service.Snapshot, view: View) -> dict[str, Any]:
         "is_in_detour": detours.is_open(room),
         "now": clock.now(),
         "advice": flow.advise(room.plan, state, snapshot.votes),
-        "next_caption": _describe_next_step(snapshot) if view in PRIVATE_VIEWS else "",
+        **cues,
         "minutes_left": minutes_left(state),
         "minutes_elapsed": state.elapsed_s(clock.now()) // 60,
     }
 
 
-def _describe_next_step(snapshot: service.Snapshot) -> str:
-    """Return the caption that Next leads to, if it moves within the current run, or the text after a pause."""
-    state = snapshot.room.state
-    move = snapshot.moves.get("next")
-    if move and move.state.pause > state.pause:
-        return snapshot.room.item.pauses[state.pause].text[:MAX_NEXT_CHARACTERS]
-    if move is None or move.state.item != state.item or move.state.step == state.step or not state.is_in_item:
+def _describe_place(plan: Plan, state: flow.State) -> str:
+    """Return which of its run's stops or its slide's parts a state shows, such as "3 of 6", or "" if it has neither."""
+    item = state.find_item(plan)
+    if state.phase != "showing":
         return ""
-    return _describe_step(move.state.find_item(snapshot.room.plan).url_at(move.state.step))
+    if not state.step:
+        return f"{state.pause + 1} of {len(item.pauses) + 1}" if item.pauses else ""
+    # Count from the item's first step. With a vote, count earlier stops too, because Back can reach them afterward.
+    stops = [stop for stop in item.stops if item.question or stop >= item.first_step]
+    return f"{stops.index(state.step) + 1} of {len(stops)}"
+
+
+def _describe_next_step(plan: Plan, state: flow.State, move: flow.Move | None) -> str:
+    """Return the caption that Next leads to, if it moves within the current run, or the text after a pause.
+
+    It's empty during a vote, because either could give the answer away.
+    """
+    if move is None or move.state.item != state.item or not state.is_in_item or state.phase == "voting":
+        return ""
+    item = move.state.find_item(plan)
+    if move.state.pause > state.pause:
+        return item.pauses[state.pause].text[:MAX_NEXT_CHARACTERS]
+    return _describe_step(item.url_at(move.state.step)) if move.state.step != state.step else ""
 
 
 @cached(50)
