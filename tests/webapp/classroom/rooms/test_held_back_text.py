@@ -110,6 +110,8 @@ def test_a_student_never_gets_a_word_early_however_the_instructor_moves(open_cla
     classroom = open_class(text)
     student = classroom.join()
     shown = set()
+    asking = [index for index, item in enumerate(classroom.room.plan.items) if item.question]
+    below_questions = {f"WORD{index}x{pause + 1}" for index in asking for pause in range(counts[index])}
     while (state := classroom.room.state).phase != "wrap_up":
         if state.is_in_item:
             current = list_words(state.item, state.pause)
@@ -118,7 +120,7 @@ def test_a_student_never_gets_a_word_early_however_the_instructor_moves(open_cla
             assert not state.pause or not classroom.room.item.question or state.poll.settled
         if rng.random() < 0.2:
             assert find_words(student.get(f"{classroom.url}/class.html").text) == shown
-            assert find_words(classroom.page("handout")) == shown
+            assert find_words(classroom.page("handout")) == shown - below_questions
         classroom.press("back" if state.is_in_item and state.phase == "showing" and rng.random() < 0.2 else "next")
 
     assert len(shown) == sum(counts) + len(counts) > len(counts)

@@ -497,6 +497,22 @@ def test_the_handout_has_a_whole_question_but_not_its_answer(open_class, directi
     assert handout.ol == read_handout("- `2`\n- [x] `11`").ol
 
 
+@pytest.mark.parametrize("above", ["", "Context", "Context\n\n--\nLATER"])
+def test_the_handout_has_only_the_text_that_was_on_screen_during_a_vote(open_class, above):
+    classroom = open_class(f"## Sums\n{above}\n\n? What is 1 + 1?\n- [x] 2\n  LATER\n- 11\n\nLATER")
+    classroom.advance_to("wrap_up")
+    handout = parse_html(classroom.page("handout")).select_one(".handout .prose")
+
+    assert handout.text.split() == ["Sums", *above.split()[:1], *["What", "is", "1", "+", "1?", "2", "11"]]
+
+
+def test_the_handout_does_not_unfold_what_was_folded_during_a_vote(open_class):
+    classroom = open_class("## Sums\n<details><summary>Answer</summary>2</details>\n\n? What is 1 + 1?\n- [x] 2\n- 11")
+    classroom.advance_to("wrap_up")
+
+    assert parse_html(classroom.page("handout")).select_one(".handout details").attrs == {}
+
+
 def test_the_handout_prints_a_question_once_when_its_slide_has_no_other_text(open_class):
     classroom = open_class("## Sums\n? What is 1 + 1?\n- [x] 2\n- 11")
     classroom.advance_to("voting")
