@@ -6,9 +6,10 @@ This applies to a finished slide, once `page_ranges` has given the text below a 
 from dataclasses import replace
 from itertools import takewhile
 
+from webapp.classroom.slides import explanations, slide_html
 from webapp.classroom.slides.plan_blocks import Block
 from webapp.classroom.slides.plan_lines import Line, Omission, without_code
-from webapp.classroom.slides.plan_syntax import DEFINITION
+from webapp.classroom.slides.plan_syntax import defines_link
 
 WAITS = "has a listing or a picture below a question, so it waits until after the results. If the vote needs it, {}"
 MOVE_ABOVE = WAITS.format("move it above the question")
@@ -32,6 +33,10 @@ def hold_back(block: Block) -> tuple[Block, list[Omission]]:
     numbers = [line.number for line in unpaused if _has_listing_or_picture(line)]
     message = MOVE_ABOVE if block.questions and not block.directive.url else MOVE_EARLIER
     omissions = [Omission(number, message) for number in numbers[:1]]
+    if block.questions and not block.directive.url:
+        labeled = explanations.label(below, block.questions[-1])
+        if not slide_html.is_too_long("\n".join(line.text for line in (*above, Line(0, ""), *labeled))):
+            below = labeled
     first, *rest = below
     return replace(block, screen=[*above, Line(first.number, ""), first.with_pause(), *rest]), omissions
 
@@ -39,8 +44,8 @@ def hold_back(block: Block) -> tuple[Block, list[Omission]]:
 def move_to_notes(block: Block, message: str) -> tuple[Block, list[Omission]]:
     """Return an item whose text below its question is in its notes, and the line at which that text starts."""
     above, below = _split(block)
-    links = [line for line in below if _defines_link(line)]  # These show nothing, and the text above may use them.
-    texts = [line for line in below if line.text.strip() and not _defines_link(line)]
+    links = list(filter(defines_link, below))  # These show nothing, and the text above may use them.
+    texts = [line for line in below if line.text.strip() and not defines_link(line)]
     if not texts:
         return block, []
     screen = [*above, Line(below[0].number, ""), *links]
@@ -64,8 +69,3 @@ def _split(block: Block) -> tuple[list[Line], list[Line]]:
 def _has_listing_or_picture(line: Line) -> bool:
     is_preformatted = "\n~~~" in line.text  # `plan_markup` has made a fenced block of a <pre>.
     return line.is_code or is_preformatted or any(start in without_code(line.text) for start in ("![", "<img "))
-
-
-def _defines_link(line: Line) -> bool:
-    definition = None if line.is_code else DEFINITION.match(line.text)
-    return bool(definition and not definition[1].startswith("[^"))

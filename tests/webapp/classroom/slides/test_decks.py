@@ -320,7 +320,7 @@ def test_the_preview_lists_each_kind_of_omission_once_with_its_lines(app):
 
 
 @pytest.mark.parametrize(
-    "option", ["-[x] Worker", "- Worker [x]", "- [x ] Worker", "- ［ｘ］ Worker", "\u00a0-\u00a0[X] Worker"]
+    "option", ["-[x] Worker", "- Worker [x]", "- [x ] Worker", "- ［ｘ］ Worker", "-\u00a0[X] Worker\u00a0"]
 )
 def test_a_mistyped_mark_still_names_the_right_option(option):
     (item,) = lesson_plans.parse(f"{PLAN}? Who?\n- Ada\n{option}").items

@@ -9,7 +9,7 @@ from webapp.classroom.plans import lesson_plans
 from webapp.classroom.slides.dialects import DECK_MARKER
 from webapp.classroom.slides.reader.settings import INCLUDES_FILE
 
-QUARTO = "---\ntitle: Queues\nformat:\n  revealjs:\n    incremental: true\n---\n\n"  # The next line is 8.
+QUARTO = "---\ntitle: Queues\nformat:\n  revealjs:\n    smaller: true\n---\n\n"  # The next line is 8.
 TITLED = "---\ntitle: Queues\n---\n\n"
 
 

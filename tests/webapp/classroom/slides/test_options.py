@@ -2,13 +2,24 @@
 
 import pytest
 
-from tests.webapp.classroom.slides.test_decks import DECK, PLAN, listed, shown
+from tests.webapp.classroom.slides.test_decks import DECK, PLAN, listed, mistakes, shown
 from tests.webapp.classroom.slides.test_heading_decks import QUARTO
-from tests.webapp.classroom.slides.test_pauses import steps
+from tests.webapp.classroom.slides.test_pauses import REMARK, steps
 from tests.webapp.classroom.slides.test_separators import MARP
 from webapp.classroom.plans import lesson_plans
+from webapp.classroom.slides.plan_markup import STAYS_HIDDEN
 from webapp.classroom.slides.plan_syntax import split_blocks
-from webapp.classroom.slides.reader.questions import CLOSE_GAP, HELD_BACK, IN_NOTES, JOIN, JOIN_OR_INDENT, LINE_UP
+from webapp.classroom.slides.reader.questions import (
+    CLOSE_GAP,
+    HELD_BACK,
+    IN_NOTES,
+    JOIN,
+    JOIN_OR_INDENT,
+    LINE_UP,
+    MARK_IN_NOTES,
+    ONE_SPACE,
+    PAUSE_IN_QUESTION,
+)
 from webapp.classroom.slides.reader.settings import SKIPPED
 
 
@@ -20,7 +31,7 @@ def list_options(item):
 @pytest.mark.parametrize(
     ("options", "expected", "remedy"),
     [
-        ("- A\n - B\n- [x] C", "A, B, *C", None),
+        (" - A\n- B\n - [x] C", "A, B, *C", None),
         ("  - A\n  - [x] B", "A, *B", None),
         ("- A\n* B\n+ [x] C", "A, B, *C", None),
         ("- A\n\n- B\n- [x] C", "A, B, *C", None),
@@ -33,17 +44,17 @@ def list_options(item):
         ("- A\n  > because LATER\n- [x] B\n  1. LATER\n  2. LATER", "A, *B", JOIN),
         ("- A\n  <details>LATER</details>\n- [x] B", "A, *B", JOIN),
         ("- A\n  <div>\n  LATER\n  </div>\n- [x] B", "A, *B", JOIN),
-        ("- A\n  - because LATER\n- [x] B\n    - LATER\n      LATER", "A, *B", LINE_UP),
-        ("- A\n\n  - LATER\n\n- [x] B", "A, *B", LINE_UP),
+        ("- A\n  - because LATER\n- [x] B\n    - LATER\n      LATER", "A, *B", None),
+        ("- A\n\n  - LATER\n\n- [x] B", "A, *B", None),
         ("- [x] A\n- B\n #1 LATER\n- C", "*A, B, C", JOIN),
         ("- [x] A\n  # LATER\n- B\n  ### LATER\n- C", "*A, B, C", JOIN),
-        ("- [x] A\n\n- B\n\n  ## LATER\n  LATER\n\n- C", "*A, B, C", JOIN),
+        ("- [x] A\n\n- B\n\n  ## LATER\n  LATER\n\n- C", "*A, B, C", None),
         # The blank lines around a paragraph
-        ("- A\n- B\n\n  because LATER\n\n- [x] C", "A, B, *C", JOIN),
-        ("- A\n- B\n\n\n  LATER\n\n\n- [x] C", "A, B, *C", JOIN),
-        ("- A\n\n  LATER\n\n- B\n\n- [x] C", "A, B, *C", JOIN),
-        ("- A\n\n  LATER\n\n- [x] B\n- C\n\n  LATER\n\n- D", "A, *B, C, D", JOIN),
-        ("- A\n\n- [x] B\n\n  LATER\n\n  - LATER", "A, *B", JOIN),
+        ("- A\n- B\n\n  because LATER\n\n- [x] C", "A, B, *C", None),
+        ("- A\n- B\n\n\n  LATER\n\n\n- [x] C", "A, B, *C", None),
+        ("- A\n\n  LATER\n\n- B\n\n- [x] C", "A, B, *C", None),
+        ("- A\n\n  LATER\n\n- [x] B\n- C\n\n  LATER\n\n- D", "A, *B, C, D", None),
+        ("- A\n\n- [x] B\n\n  LATER\n\n  - LATER", "A, *B", None),
         # Where the options end
         ("- A\n- [x] B\nLATER\n- LATER", "A, *B", JOIN_OR_INDENT),
         ("- A\n- [x] B\n> LATER\n- LATER", "A, *B", JOIN_OR_INDENT),
@@ -152,18 +163,16 @@ def test_a_mark_that_is_not_on_an_option_is_a_mistake_that_says_what_to_change(r
 
 @pytest.mark.parametrize("options", ["- A\n  - B\n  - C", "- A\n- [x]\n\n  B", "- A\n- %%B%%\n  - C", "- A\n\n* B"])
 def test_no_explanation_stands_in_for_a_missing_option(options):
-    review = lesson_plans.review(f"{PLAN}? Who?\n{options}")
-
-    assert review.problems
-    assert review.left_out
+    assert lesson_plans.review(f"{PLAN}? Who?\n{options}").problems
 
 
 @pytest.mark.parametrize("margin", ["  ", "    ", "\t"])
 def test_an_explanation_keeps_its_layout_whatever_its_margin(margin):
     lines = ["**Why**", "- One", "  - Two", "", "```", "if a:", "    b", "```"]
     explanation = "\n".join(margin + line for line in lines)
+    unindented = "\n".join(["<b>A. A</b>", "", *lines])
 
-    assert steps(f"{PLAN}? Who?\n- A\n{explanation}\n- B") == steps(f"{PLAN}? Who?\n- A\n- B\n\n" + "\n".join(lines))
+    assert steps(f"{PLAN}? Who?\n- A\n{explanation}\n- B") == steps(f"{PLAN}? Who?\n- A\n- B\n\n{unindented}")
 
 
 def test_a_listing_under_an_option_does_not_end_the_options():
@@ -177,3 +186,74 @@ def test_the_reader_records_a_questions_lines():
 
     assert (block.questions[0].line_number, block.questions[0].last_line_number) == (2, 11)
     assert block.questions[0].explanations == [range(4, 9), range(10, 11)]
+
+
+@pytest.mark.parametrize("start", [PLAN, DECK])
+@pytest.mark.parametrize(
+    "options", ["- A\n - Wrong\n- [x] B", "  - A\n\n   - [x] B", "- A\n  Why\n - B\n- C", "- A\n\xa0- B"]
+)
+def test_a_bullet_that_is_one_space_deeper_than_the_first_option_is_a_mistake(start, options):
+    (message,) = mistakes(f"{start}? Who?\n{options}")
+
+    assert message.endswith(ONE_SPACE)
+
+
+@pytest.mark.parametrize("start", [PLAN, DECK])
+@pytest.mark.parametrize("note", ["Note: Hi", "**Note:** Hi\nthere", "  Note: Hi", "  Why\nNote:", "^ Hi", "::: notes"])
+def test_a_bullet_in_a_note_that_touches_the_options_is_listed(start, note):
+    text = f"{start}? Who?\n- A\n- [x] B\n{note}\n- C\n- [x] D\n\n- E"
+    last = text.count("\n") + 1
+
+    assert [number for number, message in listed(text).items() if message == IN_NOTES] == [last - 3, last - 2]
+    assert not mistakes(text)
+
+
+@pytest.mark.parametrize("bullet", ["- [x] C", "* [X] C", "- C [x]", "-[✓] C", "- **[x]** C", "- ［ｘ］ C", "3. [x] C"])
+def test_a_note_that_has_the_only_right_option_is_a_mistake(bullet):
+    assert mistakes(f"{PLAN}? Who?\n- A\n- B\nNote: Hi\n{bullet}") == [f"line 8 {MARK_IN_NOTES}"]
+
+
+@pytest.mark.parametrize(
+    "rest",
+    [
+        "\nNote: Hi\n- [x] C",
+        "Note: Hi\n\n- [x] C",
+        "  ::: notes\n  - [x] C\n  :::\n- [x] D",
+        "Note:\n## Next\nNote:\n- [x] C",
+    ],
+)
+def test_other_bullets_in_notes_are_only_notes(rest):
+    review = lesson_plans.review(f"{PLAN}? Who?\n- A\n- B\n{rest}")
+
+    assert (review.problems, review.left_out) == ([], [])
+
+
+@pytest.mark.parametrize(
+    ("option", "expected", "notice"),
+    [
+        ("[The worker]{.correct}", "The worker", None),
+        ('[x] [The]{#a .b} [worker]{style="color: green"}', "*The worker", None),
+        ("[The worker]{.correct} [x]", "*The worker", None),
+        ("[`jobs[0]` or jobs[1]]{.correct}", "`jobs[0]` or jobs[1]", None),
+        ("[[The]{.a} worker]{.correct}", "The worker", None),
+        ("The worker {.correct}", "The worker", None),
+        ('<span class="correct">The worker</span>', "The worker", None),
+        (f"[{'W' * 120}]{{.correct}}", "W" * 120, None),
+        ("The worker [✓]{.green}", "*The worker", None),
+        ("[The worker]{.fragment}", "The worker", None),
+        ("The worker [is right]{.fragment} [x]", "*The worker", PAUSE_IN_QUESTION),
+        ("The worker [is right]{.hidden}", "The worker", STAYS_HIDDEN),
+        ("The worker [is right]{.notes}", "The worker", STAYS_HIDDEN),
+        *((text, text, None) for text in ("`[A]{.b}`", "[0-9]{3}", "{{.Name}}", "{.name}", ".items[0]", "<span>")),
+    ],
+)
+def test_a_decks_option_shows_no_markup_of_a_span(option, expected, notice):
+    text = f"{DECK}? Who?\n- A\n- {option}"
+
+    assert list_options(lesson_plans.parse(text).items[0]) == f"A, {expected}"
+    assert listed(text).get(10) == notice
+
+
+@pytest.mark.parametrize(("start", "option", "expected"), [(REMARK, ".red[B]", "B"), (PLAN, "[B]{.red}", "[B]{.red}")])
+def test_what_a_span_is_depends_on_the_kind_of_plan(start, option, expected):
+    assert list_options(lesson_plans.parse(f"{start}? Who?\n- A\n- {option}").items[0]) == f"A, {expected}"
