@@ -29,7 +29,7 @@ def describe_stops(item: PlanItem) -> Iterator[str]:
 def describe_item(item: PlanItem) -> Iterator[str]:
     yield f"## {item.title}  {item.url}".rstrip()
     if item.has_run:
-        yield Markup(item.html).striptags()
+        yield Markup(item.last_html or item.html).striptags()
     yield from describe_stops(item)
     if question := item.question:
         yield f"Vote at step {question.asked_at}: {Markup(question.html).striptags()}"
