@@ -14,7 +14,7 @@ from tests.tiers import skip_or_fail
 from tests.webapp.classroom.rooms.test_class_updates import NEW, OTHER_QUESTION, QUESTION, WELCOME, write
 from tests.webapp.classroom.rooms.test_processes import Server
 
-PREVIOUS_RELEASE = "0de34a69"
+PREVIOUS_RELEASE = "5a91e3ba"
 ROOT = Path(__file__).resolve().parents[4]
 PLAN_URL = f"/teach/plans/{'a' * 32}"
 
@@ -101,3 +101,31 @@ def test_a_class_is_run_and_updated_on_both_releases(tmp_path, postgres, monkeyp
         assert describe(new) == describe(old)
         assert list_handout(new) == list_handout(old) == ["jbos", "Mix flour", "Who acks", "What expires"]
         press(new, old)
+
+
+def test_neither_release_shows_a_runs_waiting_text_early(tmp_path, postgres, monkeypatch):
+    def press(server):
+        version = parse_html(server.request("GET", f"/teach/{room}/speaker")[1]).select_one("#class-screen")
+        assert server.move(room, version["data-version"]) == 200
+
+    def is_sent(server):
+        pages = [server.request("GET", f"/class/{room}{path}", student) for path in ("", "/class.html")]
+        pages.append(server.request("GET", f"/teach/{room}/projector"))
+        assert [status for status, _, _ in pages] == [200] * len(pages)
+        return ["LATER" in text for _, text, _ in pages]
+
+    database = postgres.create_database()
+    with ExitStack() as stack:
+        with monkeypatch.context() as patch:
+            patch.chdir(unpack_release(PREVIOUS_RELEASE, tmp_path))
+            old = stack.enter_context(closing(Server(database)))
+        new = stack.enter_context(closing(Server(database)))
+        plan = write("<!-- 2 min steps=first-retry,last /retries -->\n--\nLATER")
+        room = json.loads(new.request("POST", PLAN_URL, plan=plan, version=0, action="start")[1])["id"]
+        student = new.join(room)
+        for server in (new, old):
+            press(server)
+            assert not any(is_sent(old) + is_sent(new))
+        press(old)
+
+        assert all(is_sent(new))
