@@ -9,7 +9,7 @@ a page checks every link that it draws.
 import math
 
 from lessons.extras.playground import capacity
-from lessons.extras.playground.findings import LATE_MS, NEARLY_FULL, QUICK_FACTOR
+from lessons.extras.playground.findings import LATE_MS, QUICK_FACTOR
 from lessons.extras.playground.model.broker import FOREVER_MS
 from lessons.extras.playground.model.results import SystemResult
 from lessons.extras.playground.model.settings import MINUTE, JobType, Pool, SystemSettings
@@ -51,7 +51,7 @@ def slots_keep_up(result: SystemResult, fixed: SystemSettings) -> bool:
     if fixed.crash_at_ms is not None:
         slots -= pools[0].slots
     busy = _busy_slots(result, fixed, steady)
-    if busy >= NEARLY_FULL * slots:
+    if busy >= capacity.NEARLY_FULL * slots:
         return False
     wait_ms = _pause_ms(result, fixed) + _queueing_ms(result, fixed, slots)
     if result.counts.failures and wait_ms + _retrying_ms(result, fixed) > (fixed.expiry_ms or math.inf):
