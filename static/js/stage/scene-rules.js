@@ -32,11 +32,13 @@ function enter(state, scene) {
 }
 
 /**
- * Zooming or turning a tablet can switch layouts and move every scene, so then the reader's place is restored.
- * @type {(state: State, isSideBySide: boolean) => Update}
+ * A resize keeps the run, whichever scene it brings to the reading line. But the stage stays behind on a narrow screen,
+ * so it has to catch up with `widenedAt`, the scene that was being read when the layout became side by side.
+ * @type {(state: State, facts: { atLine: HTMLElement, widenedAt: ?HTMLElement }) => Update}
  */
-export function noteLayout({ place }, isSideBySide) {
-  return place.isSideBySide === isSideBySide ? {} : { lastAtLine: null, effects: [["scrollToPlace", place.scene]] };
+export function afterResize(state, { atLine, widenedAt }) {
+  if (widenedAt && widenedAt !== state.wantedScene) return { ...enter(state, widenedAt), lastAtLine: atLine };
+  return { lastAtLine: atLine, effects: [["recede", true]] };
 }
 
 /** @type {(state: State, place: State["place"]) => Update} */

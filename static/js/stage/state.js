@@ -104,7 +104,7 @@ const INITIAL = {
  * @typedef {"follow"} InputEffect
  * @typedef {"watchStream" | "reportLostStream" | "reconnect" | "requestAgain"} StreamEffect
  * @typedef {"loadScene" | "moveStage" | "focusStage" | "restorePlace" | "scrollToScene" | "scrollToRun"
- *   | "scrollToPlace" | "continueTo" | "recede" | "markScene" | "showBackButton" | "returnToLink"
+ *   | "continueTo" | "recede" | "markScene" | "showBackButton" | "returnToLink"
  *   | "reportPlace"} ScenesEffect
  * @typedef {"openExplanation" | "revealQuestion" | "giveVerdict" | "reportVerdict"} QuestionsEffect
  * @typedef {"markGoals" | "updateFeedback" | "finishAttempt"} GoalsEffect

@@ -10,7 +10,7 @@ export const BOX = { left: 0, right: 10, top: 0, bottom: 10 };
 
 /** The effects that only change the page, and so need nothing from the model but a record. */
 const RECORDED = `send resendIfStalled showBusy clearPressed pushEntry replaceEntry restoreUrl addEntryAfterLink goBack
-  moveStage focusStage restorePlace scrollToScene scrollToRun scrollToPlace continueTo recede markScene showBackButton
+  moveStage focusStage restorePlace scrollToScene scrollToRun continueTo recede markScene showBackButton
   returnToLink reportPlace openExplanation revealQuestion giveVerdict reportVerdict markGoals updateFeedback finishAttempt revealRun
   revealCode revealPuzzleVerdict pauseOnLastFrame repeatPuzzleVerdict reportPuzzleVerdict
   watchStream reportLostStream reconnect requestAgain`.split(/\s+/);
@@ -116,7 +116,6 @@ export class Stage {
   }
 
   scrollTo(scene, { isWantedInView = true } = {}) {
-    this.dispatch(sceneRules.noteLayout, this.isSideBySide);
     this.dispatch(sceneRules.notePlace, { scene, isSideBySide: this.isSideBySide });
     this.dispatch(sceneRules.readOn, ["a", "b", "c"]);
     this.dispatch(sceneRules.settle, { isWantedInView });

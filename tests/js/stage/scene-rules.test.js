@@ -78,12 +78,17 @@ test("a scene that failed to load is tried again, but not while it's loading", (
   assert.deepEqual(stage.did("loadScene"), ["b", "b"]);
 });
 
-test("switching layouts returns to the scene that was being read", () => {
+test("a resize keeps the run, even after a little more scrolling with another scene at the reading line", () => {
   const stage = laptop();
+  stage.dispatch(rules.afterResize, { atLine: "b", widenedAt: null });
   stage.scrollTo("b");
-  stage.isSideBySide = false;
-  stage.scrollTo("c");
-  assert.deepEqual(stage.did("scrollToPlace"), ["b"]);
+  assert.deepEqual(stage.did("loadScene"), []);
+});
+
+test("widening loads the scene being read, unless it has the stage", () => {
+  const stage = phone();
+  for (const widenedAt of ["a", "b"]) stage.dispatch(rules.afterResize, { atLine: "c", widenedAt });
+  assert.deepEqual(stage.did("loadScene"), ["b"]);
 });
 
 test("on a narrow screen, a link in the text gets one entry, before the page scrolls", () => {

@@ -1,0 +1,86 @@
+// @ts-check
+// Keeps the reader's place in a chapter when the window changes size.
+// The text has already moved by the time a resize is reported, so the place is noted beforehand. A resize never counts
+// as a new place, which is why a drag out and back ends where it began.
+
+import { findAll, listen, sceneAtReadingLine, sideBySide } from "./page.js";
+import { afterResize } from "./scene-rules.js";
+import { dispatch, getState } from "./state.js";
+import { holdReading } from "./viewport.js";
+
+const touchScreen = matchMedia("(pointer: coarse)");
+const passages = findAll(".lesson .prose");
+
+/** `innerWidth` and `innerHeight` won't do, because Safari changes them during a pinch. */
+function measureWindow() {
+  const { clientWidth: width, clientHeight: height } = document.documentElement;
+  return { width, height, isSideBySide: sideBySide.matches };
+}
+
+const measureText = () => passages.reduce((sum, passage) => sum + passage.offsetHeight, 0);
+
+let size = measureWindow();
+let textHeight = measureText();
+/** @type {ReturnType<typeof holdReading>} */
+let reading;
+/** How far the page has scrolled since the place was noted, apart from what resizes did. */
+let scrolledPx = 0;
+let lastY = scrollY;
+/** Whether the page is still where a resize left it. */
+let isAtResize = false;
+
+/** A browser may scroll, or fire a timer, before it reports a resize. So call this before measuring the page. */
+export function undoResize() {
+  const before = size;
+  size = measureWindow();
+  const isSameWidth = size.width === before.width && size.isSideBySide === before.isSideBySide;
+  if (!reading || (isSameWidth && size.height === before.height)) return;
+  const isBarOrKeyboard = isSameWidth && touchScreen.matches;
+  if (!isBarOrKeyboard) reading.restore(scrolledPx);
+  lastY = scrollY;
+  textHeight = measureText();
+  isAtResize = true;
+  if (scrolledPx) return; // The stage will follow the reader when they stop.
+  const hasWidened = size.isSideBySide && !before.isSideBySide;
+  dispatch(afterResize, { atLine: sceneAtReadingLine(), widenedAt: hasWidened ? reading.scene : null });
+}
+
+export function noteReading() {
+  undoResize();
+  reading = holdReading(getState());
+  scrolledPx = 0;
+  lastY = scrollY;
+  textHeight = measureText();
+  isAtResize = false;
+}
+
+export function noteReadingIfScrolled() {
+  if (scrolledPx) noteReading();
+}
+
+/** Return the scene that was being read when the place was noted, or null for a section with no scene. */
+export const sceneBeingRead = () => reading.scene;
+
+/**
+ * Call a function whenever the page scrolls, unless a resize caused it.
+ * @param {() => void} listener
+ */
+export function onScroll(listener) {
+  listen(window, "scroll", () => {
+    undoResize();
+    if (isAtResize && Math.abs(scrollY - lastY) < 1) return;
+    scrolledPx += scrollY - lastY;
+    lastY = scrollY;
+    isAtResize = false;
+    listener();
+  });
+}
+
+listen(window, "resize", undoResize);
+
+// A verdict or an opened explanation moves the text without any scrolling.
+const textObserver = new ResizeObserver(() => {
+  undoResize();
+  if (measureText() !== textHeight) noteReading();
+});
+for (const passage of passages) textObserver.observe(passage);
