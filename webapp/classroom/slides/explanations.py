@@ -1,17 +1,16 @@
 """Say which option each explanation belongs to, because the options are off the screen by the time that it appears."""
 
 import re
-from itertools import groupby
+from itertools import groupby, takewhile
 
 from webapp.classroom.slides.plan_blocks import OwnQuestion
-from webapp.classroom.slides.plan_lines import Line, measure_indent
+from webapp.classroom.slides.plan_lines import LIST_ITEM, Line
 from webapp.classroom.slides.plan_syntax import defines_link
 from webapp.classroom.slides.slide_pauses import BLOCK_STARTS
 
 CHECKBOX = re.compile(r"^\[[ x]?\]\s*")
 CODE_SPAN = re.compile("&#96;(?!&#96;)(.+?)&#96;")  # Once its backticks are escaped.
 PUNCTUATION = re.compile(r"[!-/:-@\[-`{-~]")
-CODE_INDENT = 4
 
 
 def label(below: list[Line], question: OwnQuestion) -> list[Line]:
@@ -24,8 +23,8 @@ def label(below: list[Line], question: OwnQuestion) -> list[Line]:
         first = next((line for line in lines if line.text.strip()), lines[0])
         if index is not None:
             lines = _lead(_write_label(index, question.options[index]), lines)
-        elif labeled and first.number > question.last_line_number and measure_indent(first.text) < CODE_INDENT:
-            lines = _lead("***", lines)  # A deeper bullet would be code below the rule.
+        elif labeled and first.number > question.last_line_number:
+            lines = _lead("***", _outdent(lines, first))
         labeled += lines
     return labeled
 
@@ -35,6 +34,19 @@ def _write_label(index: int, option: str) -> str:
     escaped = PUNCTUATION.sub(lambda sign: f"&#{ord(sign[0])};", CHECKBOX.sub("", option))
     text = CODE_SPAN.sub(r"<code>\1</code>", escaped)
     return f"<b>{chr(ord('A') + index)}. {text}</b>"
+
+
+def _outdent(lines: list[Line], first: Line) -> list[Line]:
+    """Remove the margin of text that is indented like the options, which would make it code below a rule."""
+    if first.pauses and not LIST_ITEM.match(first.text):  # A pause has ended the options, so this may be meant as code.
+        return lines
+    margin = first.text.removesuffix(first.text.lstrip())
+    indented = list(takewhile(lambda line: line.text.startswith(margin) or not line.text.strip(), lines))
+    cut = len(margin)
+    moved = [
+        line._replace(text=line.text[cut:], pauses=tuple(max(at - cut, 0) for at in line.pauses)) for line in indented
+    ]
+    return moved + lines[len(moved) :]
 
 
 def _lead(markdown: str, lines: list[Line]) -> list[Line]:

@@ -53,8 +53,9 @@ def test_a_rule_parts_the_last_explanation_from_the_text_below_the_options():
 @pytest.mark.parametrize("margin", ["\t", "    "])
 def test_bullets_below_indented_options_do_not_become_code(margin):
     lines = ["- Ada", f"{margin}- No", "- [x] Bola", "", "- So"]
+    html = steps(f"{PLAN}? Who?\n" + "\n".join(margin + line for line in lines))[-1]
 
-    assert "<li>So</li>" in steps(f"{PLAN}? Who?\n" + "\n".join(margin + line for line in lines))[-1]
+    assert html.endswith("<hr>\n<ul>\n<li>So</li>\n</ul>")
 
 
 @pytest.mark.parametrize("above", ["<!-- /redelivery -->", f"<!-- work {PAGE} -->", "![](a.pdf#page=1)\n"])
