@@ -28,6 +28,7 @@ function renderRow(draft) {
     if (!confirm(DISCARD_QUESTION)) return;
     deleteDraft(draft.id);
     render();
+    dispatchEvent(new Event("draft-discarded")); // Only other tabs get a storage event.
     announce("Discarded");
     (list.querySelector("a") ?? document.querySelector("main"))?.focus({ preventScroll: true });
   });

@@ -76,6 +76,12 @@ def clock(monkeypatch):
     return clock
 
 
+@pytest.fixture(autouse=True)
+def _teach_checks_every_plan(monkeypatch):
+    """Keep what Teach lists from depending on the machine's speed."""
+    monkeypatch.setattr("webapp.classroom.library.plan_checks.LIST_CHECKS_S", 600)
+
+
 @pytest.fixture(scope="session")
 def app(tmp_path_factory):
     return create_app({"TESTING": True, "DATABASE": tmp_path_factory.mktemp("data"), "INSTRUCTOR_KEY": KEY})

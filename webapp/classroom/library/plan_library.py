@@ -89,14 +89,15 @@ def create_draft(text: str, page_secret: str = "") -> SavedPlan:
     return SavedPlan(plan_owners.derive_ids(page_secret or secrets.token_hex()).new, text)
 
 
-def get_saved(plan_id: str, grace_s: int = 0) -> SavedPlan:
+def get_saved(plan_id: str, grace_s: int = 0, *, counts_as_use: bool = True) -> SavedPlan:
     """Return a saved plan. Raises Forbidden unless this browser may teach, and NotFound."""
     require_instructor(grace_s)
     with get_database().transaction() as connection:
         plan = saved_plans.find(connection, plan_id)
     if plan is None:
         raise NotFound("This plan doesn't exist or has been deleted.")
-    _mark_used(plan_id)
+    if counts_as_use:
+        _mark_used(plan_id)
     return plan
 
 

@@ -1,5 +1,6 @@
 """The instructor's pages: choosing a plan, controlling a room, and its report."""
 
+from collections import Counter
 from datetime import UTC, datetime
 from typing import Any
 from urllib.parse import urlsplit
@@ -11,7 +12,7 @@ from werkzeug.exceptions import Conflict
 from webapp.classroom.access import auth
 from webapp.classroom.clock import DAY_S
 from webapp.classroom.handouts import take_away
-from webapp.classroom.library import plan_library
+from webapp.classroom.library import plan_checks, plan_library
 from webapp.classroom.library.editing import preview
 from webapp.classroom.library.images import image_lookup, image_tags
 from webapp.classroom.plans import lesson_plans, poll_questions
@@ -33,7 +34,7 @@ from webapp.classroom.rooms.repository.rooms import Room
 from webapp.classroom.rooms.shown_items import list_shown_items
 from webapp.classroom.slides import plan_notes
 from webapp.classroom.views._control import require_control
-from webapp.classroom.views._editor import create_draft, parse_or_show_editor
+from webapp.classroom.views._editor import SAVED_PLAN, create_draft, parse_or_show_editor
 from webapp.classroom.views._forms import (
     VIEWS,
     read_choice,
@@ -101,7 +102,8 @@ def index() -> str:
             context["file_problem"] = error.description
     if auth.may_teach():
         instructor = _listed_instructor()
-        context["saved"] = _summarize({plan.id: plan.text for plan in plan_library.list_saved(instructor)})
+        context["saved"] = plan_checks.check_quickly(plan_library.list_saved(instructor))
+        context["title_counts"] = Counter(listed.summary.title for listed in context["saved"])
         context["rooms"] = service.list_running(instructor)
         context |= _page_of_past_classes(1, PAST_CLASSES_ON_TEACH)
         if instructor and (context["saved"] or context["rooms"] or context["past_rooms"]):
@@ -115,6 +117,14 @@ def list_omissions() -> str:
     plan_library.require_instructor()
     left_out = preview.list_omissions(plan_library.read_text(plan_library.FILE_PLAN), plan_library.FILE_PLAN)
     return render_template("classroom/_file_omissions.html", left_out=left_out)
+
+
+@bp.get(f"/teach/plans{SAVED_PLAN}/check")
+def check_plan(plan_id: str) -> str:
+    """Describe a saved plan that Teach had no time to check. `opening` adds the start of its opening screen."""
+    validate_query({"opening": ("1",)})
+    listed = plan_checks.check(plan_library.get_saved(plan_id, counts_as_use=False))
+    return render_template("classroom/_saved_plan.html", listed=listed, shows_opening="opening" in request.args)
 
 
 @bp.get("/teach/classes")
