@@ -1,5 +1,6 @@
 """Exported files, opened from disk with the network off."""
 
+import re
 import urllib.request
 from html import escape
 

@@ -53,8 +53,8 @@ def make_move(scene):
 
 
 def leave(scene):
-    """Play the chapter's first scene, which takes the stage away from this one."""
-    tap(find_link(scene.page.get_by_test_id("scene").first, "Play this run"))
+    """Play the first of the chapter's other scenes, which takes the stage away from this one."""
+    tap(find_link(scene.page.locator(".scene:not(.current)").first, "Play this run"))
     expect(scene.get_by_test_id("still-frame")).to_be_visible()
 
 
