@@ -34,7 +34,16 @@ def can_start(author, url):
 
 
 @pytest.mark.parametrize(
-    "text", [BAD, "# No slides\n", f"{GOOD}<!-- 2 min steps=nothing /redelivery -->\n", f"{GOOD}? Why?\n- Only one\n"]
+    "text",
+    [
+        BAD,
+        "# No slides\n",
+        f"{GOOD}<!-- 2 min steps=nothing /redelivery -->\n",
+        # Version 0.5.0 accepted these.
+        f"{GOOD}? Why?\n- A\n- B\n - Because\n",
+        f"{GOOD}? Why?\n- A\n- B\nNote: Wait\n- [X] C\n",
+        f"---\ntitle: T\n---\n{GOOD}\n::: hidden\nThe answer\n:::\n",
+    ],
 )
 def test_refused_plan_is_marked_and_opens_in_the_editor(author, text):
     url = save_new(author, text)
