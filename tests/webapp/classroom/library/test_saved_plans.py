@@ -454,7 +454,7 @@ def test_every_item_of_a_built_in_plan_puts_its_idea_on_a_screen_and_every_vote_
     for item in plan.items:
         assert item.html or item.last_html, item.title
         assert Markup(item.html).striptags() in shown
-        assert not item.question or (item.question.correct_letter and item.html != item.question.html), item.title
+        assert not item.question or (item.question.correct_letter and item.whole_html != item.question.html), item.title
 
 
 @pytest.mark.parametrize("name", BUILT_IN_PLANS)
