@@ -190,6 +190,24 @@ def test_a_run_plays_on_with_pause_in_view(
         expect(play).to_be_in_viewport(ratio=0.95)
 
 
+@pytest.mark.slow
+def test_neither_a_streamed_step_nor_rounding_is_a_new_place(open_chapter: OpenChapter) -> None:
+    page = open_chapter(f"{RUN}&pace=3000")
+    page.get_by_test_id("play").click()
+    expect(page.get_by_test_id("play")).to_have_text("Pause")
+    wait_for_scrolling(page)
+    before = page.evaluate("scrollY")
+
+    resize(page, PHONE)
+    step = page.locator("#step-number")
+    expect(step).not_to_have_text(step.inner_text())
+    page.evaluate("scrollBy(0, 1)")  # as Firefox does by itself
+    wait_for_scrolling(page)
+    resize(page, DESKTOP)
+
+    assert page.evaluate("scrollY") == before
+
+
 @pytest.mark.sample("anchoring")
 @pytest.mark.parametrize("anchors", [True, False], ids=["anchoring", "no anchoring"])
 def test_a_slow_drag_out_and_back_ends_where_it_began(open_chapter: OpenChapter, anchors: bool) -> None:

@@ -8,6 +8,8 @@ import { afterResize } from "./scene-rules.js";
 import { dispatch, getState } from "./state.js";
 import { holdReading } from "./viewport.js";
 
+const ROUNDING_PX = 2; // Firefox can move the page by a pixel, a frame after a script has scrolled it.
+
 const touchScreen = matchMedia("(pointer: coarse)");
 const passages = findAll(".lesson .prose");
 
@@ -54,6 +56,11 @@ export function noteReading() {
   isAtResize = false;
 }
 
+/** The page has scrolled to make up for a change of the stage, which isn't the reader moving on after a resize. */
+export function keepReading() {
+  if (isAtResize) lastY = scrollY;
+}
+
 export function noteReadingIfScrolled() {
   if (scrolledPx) noteReading();
 }
@@ -68,7 +75,7 @@ export const sceneBeingRead = () => reading.scene;
 export function onScroll(listener) {
   listen(window, "scroll", () => {
     undoResize();
-    if (isAtResize && Math.abs(scrollY - lastY) < 1) return;
+    if (isAtResize && Math.abs(scrollY - lastY) < ROUNDING_PX) return;
     scrolledPx += scrollY - lastY;
     lastY = scrollY;
     isAtResize = false;
