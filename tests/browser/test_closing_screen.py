@@ -1,4 +1,4 @@
-"""What a student takes home from a class on a laptop."""
+"""What a student takes home from a class on a laptop, and how a presentation ends."""
 
 import json
 from pathlib import Path
@@ -28,6 +28,7 @@ def test_a_student_exports_their_code_and_opens_it_on_another_server(open_page, 
     expect(speaker.locator("#class-screen")).to_contain_text("A queue holds jobs.")
     speaker.keyboard.press("PageDown")
     expect(student.locator("#class-screen")).to_contain_text("import the file")
+    expect(student.locator("#class-screen h2")).to_have_text("Try it yourself")
 
     note = student.get_by_text("Insecure download blocked")
     expect(note).to_be_hidden()
@@ -45,6 +46,15 @@ def test_a_student_exports_their_code_and_opens_it_on_another_server(open_page, 
     expect(at_home.locator(".notice.good")).to_contain_text("Your code was added to 1 editor")
     at_home.goto("/build")
     expect(at_home.locator("textarea")).to_have_value("mine = 1")
+
+
+def test_a_presentation_ends_with_questions_because_the_room_has_no_address_to_try(open_page):
+    page = open_page("/teach/plans/30-minutes/present")
+
+    for key in ("g", "End", "Enter", "PageDown"):
+        page.keyboard.press(key)
+
+    expect(page.locator("#class-screen h2")).to_have_text("Questions?")
 
 
 def test_each_link_to_a_zip_explains_a_blocked_download(open_page):
