@@ -10,6 +10,7 @@ from unittest.mock import Mock
 
 import pytest
 from browser_helpers import DESKTOP, INSTRUCTOR_KEY, PYTHON_TIMEOUT_MS, TIMEOUT_MS, Server, Stage
+from classroom_helpers import find_screen
 
 from lessons.build_it.rounds import ROUNDS
 from lessons.catalog import excerpts, exercises
@@ -17,6 +18,7 @@ from tests.tiers import require_package
 
 # The last round of Build it tries over 2,000 schedules, which can take minutes in WebKit on a busy machine.
 CHECK_TIMEOUT_MS = 600_000
+BACKOFF_SCREEN = find_screen("/retries?step=second-retry")
 
 
 @pytest.fixture(scope="module")
@@ -370,21 +372,23 @@ def test_presenter_jumps_between_slides_and_the_clicker_works_afterward(driver, 
     find(driver, "#position").click()
     press(Keys.DOWN)
     assert find(driver, "#slide-2").value_of_css_property("outline-style") == "solid"
-    find(driver, "#slide-6").click()
+    link = find(driver, f"#slide-list a[href$='screen={find_screen('/redelivery?crash=none')}']")
+    number = int(link.get_attribute("id").removeprefix("slide-"))
+    link.click()
     find(driver, "#crash-A").click()
-    find(driver, "#next[href*='crash=6A']")
+    find(driver, f"#next[href*='crash={number}A']")
     press("w")
     find(driver, "#detour iframe:not(.loading)")
 
     press("g", Keys.DOWN, Keys.RETURN)
-    find(driver, "#class-screen[data-slide='6']")
+    find(driver, f"#class-screen[data-slide='{number}']")
     find(driver, "#detour[hidden]")
     press("g", Keys.ESCAPE, Keys.SPACE)
-    find(driver, "#class-screen[data-slide='7']")
+    find(driver, f"#class-screen[data-slide='{number + 1}']")
     press("b")
     find(driver, "[data-blank]")
     press(Keys.PAGE_DOWN, Keys.PAGE_UP)
-    find(driver, "#class-screen[data-slide='6']")
+    find(driver, f"#class-screen[data-slide='{number}']")
 
 
 def test_the_notes_window_drives_its_presentation_after_a_reload_of_both(driver, server):
@@ -414,10 +418,10 @@ def test_space_is_next_after_a_click_but_presses_a_control_that_tab_has_reached(
     def press(*keys):
         ActionChains(driver).send_keys(*keys).perform()
 
-    driver.get(f"{server.url}/teach/plans/30-minutes/present?screen=20&panel=code")
+    driver.get(f"{server.url}/teach/plans/30-minutes/present?screen={BACKOFF_SCREEN}&panel=code")
     find(driver, ".panel-code").click()
     press(Keys.SPACE)
-    find(driver, "#back[href*='screen=20']")
+    find(driver, f"#back[href*='screen={BACKOFF_SCREEN}']")
 
     find(driver, "#full-screen").click()
     find(driver, ":fullscreen")
@@ -425,7 +429,7 @@ def test_space_is_next_after_a_click_but_presses_a_control_that_tab_has_reached(
     find(driver, "#detour iframe:not(.loading)")
     find(driver, "#end-detour").click()
     press(Keys.SPACE)
-    find(driver, ":fullscreen #back[href*='screen=21']")
+    find(driver, f":fullscreen #back[href*='screen={BACKOFF_SCREEN + 1}']")
 
     for _ in range(2):  # Two clicks leave the switch on and focused.
         find(driver, "#single-keys").click()
@@ -542,7 +546,7 @@ def test_space_pauses_and_resumes_a_run_and_scrolls_once_it_has_ended(driver, se
     [
         ("/retries?step=16", Stage.NEXT),
         ("/retries?step=16", "#log li:nth-last-child(8) a"),
-        ("/teach/plans/30-minutes/present?screen=20&panel=log", "#next"),
+        (f"/teach/plans/30-minutes/present?screen={BACKOFF_SCREEN}&panel=log", "#next"),
     ],
     ids=["Next", "a row", "Next in Present"],
 )
@@ -599,7 +603,7 @@ def test_selenium_reads_every_row_of_a_scrolled_log(driver, server):
         "/retries?step=last",
         "/retries?step=last&view=present&tab=log",
         "/retries?step=last&view=embed",
-        "/teach/plans/30-minutes/present?screen=20&panel=log",
+        f"/teach/plans/30-minutes/present?screen={BACKOFF_SCREEN}&panel=log",
     ):
         driver.get(f"{server.url}{url}")
         log = find(driver, ".panel-log")

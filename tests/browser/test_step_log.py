@@ -16,6 +16,7 @@ from browser_helpers import (
     wait_for_scrolling,
     wait_for_stage,
 )
+from classroom_helpers import find_screen
 from playwright.sync_api import expect
 
 PLAYBACK_TIMEOUT_MS = 60_000
@@ -206,7 +207,8 @@ def test_build_it_brings_back_a_log_that_was_behind_the_hint(build_it):
 
 @pytest.mark.slow
 def test_the_clicker_brings_back_a_slides_log_in_present(open_page):
-    page = open_page("/teach/plans/30-minutes/present?screen=20&panel=log", viewport=PROJECTOR)
+    number = find_screen("/retries?step=second-retry")
+    page = open_page(f"/teach/plans/30-minutes/present?screen={number}&panel=log", viewport=PROJECTOR)
     caption = page.get_by_test_id("caption")
     before = caption.inner_text()
     scroll_log_up(page)

@@ -8,6 +8,7 @@ from tests.markup import parse_html
 from tests.webapp.classroom.rooms.test_class_updates import WELCOME, EditedClass, list_choices, write
 from tests.webapp.classroom.slides.test_decks import DECK, listed
 from tests.webapp.classroom.slides.test_separators import MARP
+from webapp.classroom.library.editing.preview import render_preview
 from webapp.classroom.plans import lesson_plans
 from webapp.classroom.rooms import presentation
 from webapp.classroom.slides.reader import pauses
@@ -82,6 +83,18 @@ def test_the_preview_says_that_a_title_cannot_wait():
 
     assert read(text) == (True, 0)
     assert pauses.ON_TITLE in listed(text).values()
+
+
+@pytest.mark.parametrize(
+    ("directive", "when"),
+    [(RUN, "at the run's last stop"), ("<!-- /redelivery?crash=none two-receipts -->", "with the answer")],
+)
+def test_the_preview_shows_the_text_and_says_when_the_class_sees_it(app, directive, when):
+    with app.test_request_context():
+        preview = parse_html(render_preview(write(ITEM.replace(RUN, directive)))).text
+
+    assert "LATER" in preview
+    assert f"The class sees this text {when}." in preview
 
 
 def test_the_pause_adds_no_screen():
