@@ -236,16 +236,20 @@ def test_a_drag_ends_where_it_began_after_the_text_has_grown(open_chapter: OpenC
 
 
 @pytest.mark.slow
-def test_a_resize_keeps_the_scrolling_that_has_not_stopped_yet(open_chapter: OpenChapter) -> None:
+@pytest.mark.parametrize("window", [SIDEWAYS_PHONE, DESKTOP], ids=["turning", "widening"])
+def test_a_resize_keeps_the_scrolling_that_has_not_stopped_yet(open_chapter: OpenChapter, window: ViewportSize) -> None:
     page = open_chapter("/outbox", PHONE)
+    paragraph = page.locator(PARAGRAPH).first
     page.clock.install()
     page.clock.pause_at(page.evaluate("Date.now() / 1000") + 60)  # The page can't tell that scrolling has stopped.
-    page.evaluate("new Promise((resolve) => { addEventListener('scroll', resolve); scrollBy(0, 900); })")
-    page.set_viewport_size(SIDEWAYS_PHONE)
+    page.evaluate("() => { window.scrolled = new Promise((resolve) => addEventListener('scroll', resolve)); }")
+    paragraph.evaluate(SCROLL_TO_READ)
+    page.evaluate("scrolled")
+    page.set_viewport_size(window)
     page.clock.resume()
     wait_for_scrolling(page)
 
-    assert page.evaluate("scrollY") == 900
+    expect_on_screen(paragraph)
 
 
 @pytest.mark.sample("tablet")

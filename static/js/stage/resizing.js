@@ -27,6 +27,7 @@ let textHeight = measureText();
 let reading;
 /** How far the page has scrolled since the place was noted, apart from what resizes did. */
 let scrolledPx = 0;
+let isScrolling = false;
 let lastY = scrollY;
 /** Whether the page is still where a resize left it. */
 let isAtResize = false;
@@ -42,7 +43,7 @@ export function undoResize() {
   lastY = scrollY;
   textHeight = measureText();
   isAtResize = true;
-  if (scrolledPx) return; // The stage will follow the reader when they stop.
+  if (isScrolling) return; // The stage will follow the reader when they stop.
   const hasWidened = size.isSideBySide && !before.isSideBySide;
   dispatch(afterResize, { atLine: sceneAtReadingLine(), widenedAt: hasWidened ? reading.scene : null });
 }
@@ -51,6 +52,7 @@ export function noteReading() {
   undoResize();
   reading = holdReading(getState());
   scrolledPx = 0;
+  isScrolling = false;
   lastY = scrollY;
   textHeight = measureText();
   isAtResize = false;
@@ -62,7 +64,7 @@ export function keepReading() {
 }
 
 export function noteReadingIfScrolled() {
-  if (scrolledPx) noteReading();
+  if (isScrolling) noteReading();
 }
 
 /** Return the scene that was being read when the place was noted, or null for a section with no scene. */
@@ -76,9 +78,15 @@ export function onScroll(listener) {
   listen(window, "scroll", () => {
     undoResize();
     if (isAtResize && Math.abs(scrollY - lastY) < ROUNDING_PX) return;
+    isScrolling ||= scrollY !== lastY;
     scrolledPx += scrollY - lastY;
     lastY = scrollY;
     isAtResize = false;
+    // In another layout, the same distance leads somewhere else, so a long scroll can't wait until it stops.
+    if (Math.abs(scrolledPx) > size.height / 2) {
+      reading = holdReading({ ...getState(), wantedScene: sceneAtReadingLine() });
+      scrolledPx = 0;
+    }
     listener();
   });
 }
