@@ -55,4 +55,4 @@ for (const row of rows) {
   row.addEventListener("auxclick", (event) => ask(event, row)); // The middle button opens a link in a new tab.
 }
 markRows();
-for (const type of ["storage", "draft-discarded"]) addEventListener(type, markRows);
+for (const type of ["storage", "pageshow", "draft-discarded"]) addEventListener(type, markRows);

@@ -22,13 +22,12 @@ from webapp.util.cache import LRUCache
 
 LIST_CHECKS_S = 0.2
 MAX_QUICK_CHARACTERS = 50_000  # Reading a plan can't be interrupted, so a list doesn't wait for a longer one.
-TITLE_CHARACTERS = 1_000
 
 _mistake_counts = LRUCache[int](20_000)
 
 
 class ListedPlan(NamedTuple):
-    """A saved plan on Teach. Until it has been checked, `mistake_count` is None and `summary` covers only its start."""
+    """A saved plan on Teach. Until it has been checked, `mistake_count` is None."""
 
     plan: SavedPlan
     summary: lesson_plans.PlanSummary
@@ -57,6 +56,6 @@ def check_quickly(plans: list[SavedPlan]) -> list[ListedPlan]:
     def list_plan(plan: SavedPlan) -> ListedPlan:
         with suppress(TimeoutError, ServiceUnavailable):
             return check(plan, deadline)
-        return ListedPlan(plan, lesson_plans.summarize(plan.text[:TITLE_CHARACTERS]), None)
+        return ListedPlan(plan, lesson_plans.summarize(plan.text), None)
 
     return list(map(list_plan, plans))

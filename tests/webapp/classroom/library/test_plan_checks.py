@@ -104,3 +104,13 @@ def test_teach_records_no_run_once_its_time_is_up(author, monkeypatch):
     monkeypatch.setattr(cache, "time", SimpleNamespace(monotonic=lambda: math.inf))
 
     assert "Not checked yet" in read_row(author).text
+
+
+def test_unchecked_plan_has_its_title_even_below_long_settings(author, monkeypatch):
+    style = "  h1 { color: red; }\n" * 100
+    save_new(author, f"---\nmarp: true\nstyle: |\n{style}---\n# Tuesday\n\n---\n## {secrets.token_hex()}\n")
+    monkeypatch.setattr(plan_checks, "LIST_CHECKS_S", 0)
+
+    row = read_row(author)
+
+    assert (row.b.text, "Not checked yet" in row.text) == ("Tuesday", True)

@@ -359,3 +359,11 @@ def test_random_presses_lose_nothing_and_show_nothing_private(text, seed):
         plan = lesson_plans.parse(text, PDFS)
         assert not re.search(r"Secret|Only you|\[x]", "".join([plan.html, *(i.title + i.html for i in plan.items)]))
     assert done >= {page_edits.leave_out, page_edits.put_back, page_edits.move, replace_with_itself}
+
+
+def test_leave_out_hands_over_notes_that_a_plan_has_in_an_aside():
+    text = write("1", '2\n\n<aside class="notes">MOVES</aside>', "3")
+
+    _opening, first, third = Draft(press(text, page_edits.leave_out, 2), PDFS).slides
+
+    assert ("MOVES" in first.notes_text, "MOVES" in first.screen_text, third.notes) == (True, False, [])
