@@ -15,7 +15,8 @@ def mark_bullets(cursor: Cursor, blocks: list[Block]) -> None:
     for block in (block for block in blocks if not block.directive.url):
         asked_at = block.asked_at
         for index, line in enumerate(block.screen):
-            if line.number > asked_at and line.number not in exempt and not line.is_code and LIST_ITEM.match(line.text):
+            is_bullet = not line.is_code and LIST_ITEM.match(line.text) and line.text.strip("*- ")  # "* * *" is a rule.
+            if is_bullet and line.number > asked_at and line.number not in exempt:
                 block.screen[index] = line.with_pause()
 
 
