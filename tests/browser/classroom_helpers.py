@@ -27,7 +27,7 @@ def find_screen(address, plan="30-minutes"):
 
     Without a step, it's the run's first screen. A vote's address, which has "crash=none", gives the vote's screen.
     """
-    parsed = lesson_plans.parse(plan_library.read_bundled_plans()[plan])
+    parsed = lesson_plans.parse((plan_library.read_bundled_plans() | plan_library.read_chapter_plans())[plan])
     for number, state in enumerate(presentation.list_screens(parsed), start=1):
         item = state.find_item(parsed)
         if state.is_in_item and address in (item.url, item.url_at(state.step)):

@@ -315,7 +315,7 @@ def test_presenter_changes_a_setting_of_a_slides_run_and_the_clicker_works_after
         ActionChains(driver).send_keys(key).perform()
 
     driver.set_window_size(1280, 800)  # Less the browser's own bars, this is about a 720p projector.
-    driver.get(f"{server.url}/teach/plans/retries/present?screen=3")
+    driver.get(f"{server.url}/teach/plans/retries/present?screen={find_screen('/retries', 'retries')}")
     press("w")
     frame = find(driver, "#detour iframe:not(.loading)")
     bar_top = find(driver, ".detour-bar").rect["y"]

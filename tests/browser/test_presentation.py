@@ -453,9 +453,8 @@ def test_zooming_in_does_not_squeeze_the_text_around_a_diagram(open_page):
 
 @pytest.mark.slow
 def test_the_slides_on_dead_letters_show_the_problem_the_fixes_and_the_replay(open_page):
-    page = open_page("/teach/plans/dead-letters/present", viewport=PROJECTOR)
-    press(page, "g")
-    slides(page).get_by_role("link", name="You're on call").click()
+    on_call = find_screen("/dead-letters/operator?scene=you-re-on-call", "dead-letters")
+    page = open_page(f"/teach/plans/dead-letters/present?screen={on_call}", viewport=PROJECTOR)
     expect(page.get_by_test_id("outcome")).to_have_text("2 dead letters")
 
     press(page, "PageDown")

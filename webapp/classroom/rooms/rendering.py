@@ -21,7 +21,7 @@ from webapp.classroom.plans.models import Plan
 from webapp.classroom.rooms import class_devices, class_images, detours, flow, network_changes, service
 from webapp.classroom.rooms.poll_results import PRIVATE_VIEWS, Tally, View, visible_results
 from webapp.classroom.rooms.repository.rooms import Room
-from webapp.classroom.rooms.shown_items import list_shown_items
+from webapp.classroom.rooms.shown_items import list_shown_items, shows_last_html
 from webapp.db import DatabaseUnavailable
 from webapp.http.connection import disconnect_when_stalled
 from webapp.http.sse import HEADERS, limit_class_stream
@@ -117,6 +117,7 @@ def _build_screen_context(plan: Plan, state: flow.State, view: View, tally: Tall
         "item": item,
         "is_class_choice": tally.leaders(state.round) == (state.poll.crash,),
         "shows_answer": flow.shows_answer(plan, state),
+        "shows_last_html": shows_last_html(plan, state),
         "shows_listing": shows_listing and bool(item.question and item.question.listing),
         "poll": poll,
         "stage": stage,
@@ -158,7 +159,7 @@ def _describe_place(plan: Plan, state: flow.State) -> str:
     if not state.step:
         return f"{state.pause + 1} of {len(item.pauses) + 1}" if item.pauses else ""
     # Count from the item's first step. With a vote, count earlier stops too, because Back can reach them afterward.
-    stops = [stop for stop in item.stops if item.question or stop >= item.first_step]
+    stops = [stop for stop in item.stops if stop and (item.question or stop >= item.first_step)]
     return f"{stops.index(state.step) + 1} of {len(stops)}"
 
 

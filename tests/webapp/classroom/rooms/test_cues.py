@@ -112,3 +112,9 @@ def test_exit_leads_from_a_saved_plan_to_teach_which_has_no_notes_or_answers(aut
 
     assert exit_url == "/teach"
     assert not any(hidden in author.get(exit_url).text for hidden in ("SECRET", "The worker"))
+
+
+def test_the_run_after_a_crash_vote_is_counted_from_one(author):
+    _opening, _vote, first, *_others = list_pages(author, save(author, CRASH_VOTE))
+
+    assert read_cues(first)[0][0].startswith("Crash · 1 of ")
