@@ -181,6 +181,12 @@ def test_the_timer_starts_and_resets_at_the_opening_screen_and_survives_reloads(
     expect_screen(page, 2)
     expect_minutes(1, at=41)
 
+    page.get_by_role("link", name="Exit").click()
+    page.goto(f"{TALK}?screen=3")
+    notes.close()
+    notes = open_notes(page)
+    expect_minutes(2, at=43)
+
 
 def test_links_in_notes_are_text_and_exit_shows_no_notes(open_page, hosted_server):
     page = open_page(f"{hosted_server.url}/teach/plans/new")
