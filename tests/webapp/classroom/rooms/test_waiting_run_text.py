@@ -42,6 +42,8 @@ def read(text):
         f"{SLIDE}. . .\n\n::: incremental\n- LATER\n:::",
         f"{SLIDE}::: {{.fragment}}\n- LATER\n:::",
         f"{SLIDE}<v-click>\n\n- LATER\n\n</v-click>",
+        f"{SLIDE}<br>\n\n<v-click>\n\n- LATER\n\n</v-click>",
+        f'{SLIDE}<div class="mt-4">\n\n. . .\n\n- LATER\n\n</div>',
         f"{SLIDE}<div v-click>\n\n- LATER\n\n</div>",
         f'{SLIDE}<div><p class="fragment">LATER</p></div>',
         f"{SLIDE}LATER {FRAGMENT}",
@@ -175,7 +177,9 @@ def test_an_update_shows_no_waiting_text_and_keeps_what_was_shown(app):
 
     classroom.post("move", item=0, version=classroom.room.version)
     corrected = ITEM.replace("works", "succeeds")
-    assert "slide-1" in list_choices(classroom.update(corrected, WELCOME))
+    form = classroom.update(corrected, WELCOME)
+    assert "slide-1" in list_choices(form)
+    assert "LATER it succeeds." in form.text
     classroom.confirm([corrected, WELCOME], "slide-1")
     assert not is_sent(classroom, student)
     assert "LATER" not in download(classroom, student)
