@@ -10,9 +10,9 @@ from tests.webapp.classroom.rooms.test_class_updates import list_choices, read_f
 pytestmark = pytest.mark.integration
 
 
-def upload_with_question(teacher, words):
+def upload_with_question(teacher, words, below=""):
     url = upload(teacher, make_pdf(words)).json["location"]
-    text = "# lecture\n\n---\n![](lecture.pdf#page=1)\n\n? Why?\n- A\n- [x] B\n"
+    text = f"# lecture\n\n---\n![](lecture.pdf#page=1)\n\n? Why?\n- A\n- [x] B\n{below}"
     assert teacher.post(url, data={"plan": text, "version": 1}, headers=JSON).status_code == 200
     return url
 
@@ -36,3 +36,15 @@ def test_students_see_the_page_that_they_vote_on_and_a_changed_page_gets_a_new_v
     assert classroom.room.item_key != old_key
     assert "0 voted" in classroom.page("speaker")
     assert read(student, classroom.url).select_one(".poll-question .pdf-page img")["alt"] == "Nacks"
+
+
+@pytest.mark.parametrize("answer", ["  - ANSWER", "\nANSWER"], ids=["explanation", "other text"])
+def test_the_handout_lacks_the_text_below_a_pages_question(app, answer):
+    teacher = sign_in(app)
+    url = upload_with_question(teacher, "Acks", f"{answer}\n\n---\nNEXT\n")
+    classroom = start_class(app, teacher, url.rpartition("/")[2])
+    classroom.advance_to("wrap_up")
+
+    handout = classroom.page("handout")
+
+    assert ("Why?" in handout, "ANSWER" in handout, "NEXT" in handout) == (True, False, True)
