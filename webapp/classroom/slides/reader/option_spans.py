@@ -15,12 +15,14 @@ ONLY_CLASSES = rf"(?<=[^{{])(?={plan_markup.CLASS_LIST})"  # As in "The worker {
 PANDOC = re.compile(rf"{CODE}|(?:{TEXT}|{ONLY_CLASSES})\{{(?P<attributes>(?:[.#]|[\w-]++=)[^{{}}]{{1,200}}+)\}}")
 HTML = re.compile(rf"{CODE}|<span\s(?P<attributes>[^<>]{{1,200}}+)>(?P<text>.{{0,200}}?)</span>")
 REMARK = re.compile(rf"{CODE}|(?<![\w.)\]{{])(?P<attributes>(?:\.[A-Za-z][\w-]*+){{1,9}}){TEXT}")
+STARTS_VISIBLE = re.compile(r"\.(?:highlight-|strike|grow|shrink|(?:semi-)?fade-out)")  # These fragments of reveal.js.
 
 
 def find_pause(cursor: Cursor, option: str) -> int | None:
     """Return the index of an option's first span that is a pause, such as `[text]{.fragment}`."""
     spans = (span for pattern in _list_patterns(cursor) for span in pattern.finditer(option) if span["attributes"])
-    return min((span.start() for span in spans if plan_markup.PAUSING_CLASS.search(span["attributes"])), default=None)
+    hidden = (span for span in spans if not STARTS_VISIBLE.search(span["attributes"]))
+    return min((span.start() for span in hidden if plan_markup.PAUSING_CLASS.search(span["attributes"])), default=None)
 
 
 def remove(cursor: Cursor, option: str) -> str:
