@@ -130,6 +130,7 @@ def test_it_blanks_the_screen_and_takes_over_a_run(open_page):
     notes.keyboard.press("w")
     expect(page.locator("#detour iframe")).to_be_visible()
     expect(notes.get_by_role("status")).to_contain_text("You have taken over the run")
+    expect(notes.get_by_role("region", name="Now")).to_be_hidden()
     step = page.frame_locator("#detour iframe").locator("#step-number")
     first = int(step.inner_text())
     notes.keyboard.press("PageDown")
@@ -137,6 +138,7 @@ def test_it_blanks_the_screen_and_takes_over_a_run(open_page):
     notes.keyboard.press("Escape")
     expect(page.locator("#detour")).to_be_hidden()
     expect_screen(page, FIRST)
+    expect(notes.get_by_role("region", name="Now")).to_be_visible()
 
 
 def test_l_and_c_show_the_log_and_the_code_on_the_projector(open_page):
