@@ -151,8 +151,13 @@ def test_the_top_of_the_page_stays_at_the_top(open_chapter: OpenChapter) -> None
 @pytest.mark.sample("phone")
 @pytest.mark.parametrize(
     ("first", "second"),
-    [(PHONE, SIDEWAYS_PHONE), (SIDEWAYS_PHONE, PHONE), (UPRIGHT_TABLET, SIDEWAYS_TABLET)],
-    ids=["phone", "sideways phone", "tablet"],
+    [
+        (PHONE, SIDEWAYS_PHONE),
+        (SIDEWAYS_PHONE, PHONE),
+        (UPRIGHT_TABLET, SIDEWAYS_TABLET),
+        (SIDEWAYS_TABLET, UPRIGHT_TABLET),
+    ],
+    ids=["phone", "sideways phone", "tablet", "sideways tablet"],
 )
 def test_turning_the_screen_keeps_play(open_chapter: OpenChapter, first: ViewportSize, second: ViewportSize) -> None:
     page = open_chapter(RUN, first, **TOUCH)
@@ -293,3 +298,50 @@ def test_the_stage_still_follows_the_reader_after_a_resize(open_chapter: OpenCha
     read(page, PARAGRAPH)
 
     expect(page.get_by_test_id("scene").nth(3).get_by_test_id("stage")).to_be_visible()
+
+
+@pytest.mark.slow
+def test_turning_a_tablet_upright_keeps_the_controls_of_a_first_scene(open_chapter: OpenChapter) -> None:
+    page = open_chapter("/dead-letters", SIDEWAYS_TABLET, **TOUCH)
+    page.get_by_test_id("forward").tap()
+    wait_for_scrolling(page)
+
+    resize(page, UPRIGHT_TABLET)
+
+    expect(page.get_by_test_id("play")).to_be_in_viewport(ratio=0.95)
+
+
+@pytest.mark.slow
+def test_widening_above_the_stage_keeps_the_run(open_chapter: OpenChapter) -> None:
+    page = open_chapter(RUN, UPRIGHT_TABLET)
+    before = run_and_step(page)
+    read(page, ".scene:has(+ .scene.current) > .prose > p:not(.kicker)")
+
+    resize(page, SIDEWAYS_TABLET)
+
+    assert run_and_step(page) == before
+
+
+@pytest.mark.slow
+def test_a_resize_on_the_way_from_continue_ends_at_the_next_scene(open_page: OpenChapter) -> None:
+    page = open_page("/outbox")
+    # This glide stops after its first pixels, and keeps scrolling there until the window changes.
+    page.evaluate(
+        """() => {
+          const scroll = Element.prototype.scrollIntoView;
+          Element.prototype.scrollIntoView = function (options) {
+            if (options?.behavior !== "smooth") return scroll.call(this, options);
+            const width = innerWidth;
+            const glide = (px) => innerWidth === width && (scrollBy(0, px), requestAnimationFrame(() => glide(-px)));
+            glide(5);
+          };
+        }"""
+    )
+    page.locator(".scene.current .continue a").click()
+    second = page.get_by_test_id("scene").nth(1)
+    expect(second.get_by_test_id("stage")).to_be_visible()
+
+    resize(page, FULL_SCREEN)
+
+    expect(second.get_by_test_id("stage")).to_be_visible()
+    assert top_of(second) < FULL_SCREEN["height"] / 4

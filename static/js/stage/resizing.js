@@ -3,10 +3,10 @@
 // The text has already moved by the time a resize is reported, so the place is noted beforehand. A resize never counts
 // as a new place, which is why a drag out and back ends where it began.
 
-import { findAll, listen, sceneAtReadingLine, sideBySide } from "./page.js";
+import { findAll, listen, passageAfter, sceneAtReadingLine, sceneOf, scenes, sideBySide } from "./page.js";
 import { afterResize } from "./scene-rules.js";
 import { dispatch, getState } from "./state.js";
-import { holdReading } from "./viewport.js";
+import { alignTop, holdReading } from "./viewport.js";
 
 const ROUNDING_PX = 2; // Firefox can move the page by a pixel, a frame after a script has scrolled it.
 
@@ -39,13 +39,21 @@ export function undoResize() {
   const isSameWidth = size.width === before.width && size.isSideBySide === before.isSideBySide;
   if (!reading || (isSameWidth && size.height === before.height)) return;
   const isBarOrKeyboard = isSameWidth && touchScreen.matches;
-  if (!isBarOrKeyboard) reading.restore(scrolledPx);
+  if (!isBarOrKeyboard) restoreReading();
   lastY = scrollY;
   textHeight = measureText();
   isAtResize = true;
   if (isScrolling) return; // The stage will follow the reader when they stop.
   const hasWidened = size.isSideBySide && !before.isSideBySide;
-  dispatch(afterResize, { atLine: sceneAtReadingLine(), widenedAt: hasWidened ? reading.scene : null });
+  const isPastStage = scenes.indexOf(reading.scene) > scenes.indexOf(getState().wantedScene);
+  dispatch(afterResize, { atLine: sceneAtReadingLine(), widenedAt: hasWidened && isPastStage ? reading.scene : null });
+}
+
+/** Scrolling ends a glide, so a reader who is on the way from Continue goes straight to its passage. */
+function restoreReading() {
+  const pressed = getState().lastClick?.control;
+  if (isScrolling && pressed?.matches(".continue a")) alignTop(passageAfter(sceneOf(pressed)));
+  else reading.restore(scrolledPx);
 }
 
 export function noteReading() {
