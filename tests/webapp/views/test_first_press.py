@@ -105,3 +105,9 @@ def test_a_link_or_a_saved_place_in_a_deleted_scene_lands_on_break_this_worker(c
         scene = open_scene(client, url)
         assert (scene["data-scene"], shown_step(scene)) == ("break-this-worker", step)
         assert "crash=none" in scene.select_one("#play")["href"]
+
+
+def test_a_link_to_another_run_of_the_deleted_scene_lands_there_too(client):
+    scene = open_scene(client, "/redelivery?scene=what-the-queue-can-see&step=first-claim")
+
+    assert scene["data-scene"] == "break-this-worker"
