@@ -52,7 +52,7 @@ def test_each_press_asks_before_it_uses_the_saved_plan(editor, teach, name, end)
     dialog.get_by_role("button", name="Cancel").press("Enter")
     row(teach).get_by_text(name).click()
 
-    expect(dialog).to_be_visible()
+    expect(dialog.get_by_role("heading")).to_have_text("“Monday” has unsaved changes")
     assert "secret" not in teach.content()
     assert len(teach.context.pages) == 2
     dialog.get_by_role("button", name="Use the saved plan").click()

@@ -35,6 +35,7 @@ async function ask(event, row) {
   event.preventDefault();
   pressed = control;
   const { version, url = "" } = find(".saved-plan", row).dataset;
+  find("#draft-plan-title").textContent = `“${find(".saved-plan b", row).textContent}”`;
   const olderNote = find("#draft-is-older");
   olderNote.hidden = draft.version >= Number(version);
   find("#open-draft").setAttribute("href", `${draft.page}?draft=${draft.id}`);

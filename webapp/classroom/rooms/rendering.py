@@ -172,7 +172,8 @@ def _describe_next_step(plan: Plan, state: flow.State, move: flow.Move | None) -
         return ""
     item = move.state.find_item(plan)
     if move.state.pause > state.pause:
-        return item.pauses[state.pause].text[:MAX_NEXT_CHARACTERS]
+        text = item.pauses[state.pause].text
+        return text if len(text) <= MAX_NEXT_CHARACTERS else f"{text[:MAX_NEXT_CHARACTERS]}…"
     return _describe_step(item.url_at(move.state.step)) if move.state.step != state.step else ""
 
 
