@@ -345,3 +345,23 @@ def test_a_resize_on_the_way_from_continue_ends_at_the_next_scene(open_page: Ope
 
     expect(second.get_by_test_id("stage")).to_be_visible()
     assert top_of(second) < FULL_SCREEN["height"] / 4
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("first", "second"), [(HALF_SCREEN, MONITOR), (DESKTOP, ZOOMED_200)], ids=["widening", "narrowing"]
+)
+def test_crossing_the_breakpoint_keeps_a_setting_that_is_being_typed(
+    open_chapter: OpenChapter, first: ViewportSize, second: ViewportSize
+) -> None:
+    page = open_chapter("/retries?step=5&tab=settings", first)
+    field = page.locator("#panel input[name=outage]")
+    if first == HALF_SCREEN:
+        field.evaluate("(field) => scrollBy(0, field.getBoundingClientRect().top - 150)")
+        wait_for_scrolling(page)
+    field.fill("7s")
+
+    resize(page, second)
+
+    expect(field).to_have_value("7s")
+    expect_on_screen(field)

@@ -100,6 +100,7 @@ export function onScroll(listener) {
 }
 
 listen(window, "resize", undoResize);
+listen(document, "input", ({ target }) => target.closest("#panel") && noteReading());
 
 // A verdict or an opened explanation moves the text without any scrolling.
 const textObserver = new ResizeObserver(() => {
