@@ -365,3 +365,16 @@ def test_crossing_the_breakpoint_keeps_a_setting_that_is_being_typed(
 
     expect(field).to_have_value("7s")
     expect_on_screen(field)
+
+
+@pytest.mark.slow
+def test_turning_a_phone_during_playback_switches_the_diagram(open_chapter: OpenChapter) -> None:
+    page = open_chapter("/retries?pace=2000", SIDEWAYS_PHONE, **TOUCH)
+    page.get_by_role("link", name="Press Play").tap()
+    expect(page.locator("#step-number")).not_to_have_text("1")
+
+    resize(page, PHONE)
+
+    expect(page.get_by_test_id("play")).to_have_text("Pause")
+    expect(page.locator("#stage .diagram > svg.tall")).to_be_visible()
+    expect(page.get_by_test_id("play")).to_be_in_viewport(ratio=0.95)

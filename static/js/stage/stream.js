@@ -18,12 +18,12 @@ let silenceTimer;
 /** @param {HTMLElement} target */
 const isStream = (target) => target.id?.startsWith("stream-");
 
-// A stream only needs to send the layout that is showing.
+// A stream only needs to send the layout that is showing, unless the screen is one that can be turned.
 listen(document, "htmx:config:request", ({ target, detail: { ctx } }) => {
   if (!isStream(target)) return;
   const isTall = getComputedStyle(find(".diagram .wide", stage()) ?? stage()).display === "none";
   const url = new URL(ctx.request.action, location.href);
-  url.searchParams.set("layout", isTall ? "tall" : "wide");
+  if (!matchMedia("(pointer: coarse)").matches) url.searchParams.set("layout", isTall ? "tall" : "wide");
   ctx.request.action = url.href;
   ctx.request.cache = "no-store"; // The browser's cache would hold back a new attempt behind one that got no answer.
 });
