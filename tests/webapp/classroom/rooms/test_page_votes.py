@@ -38,7 +38,11 @@ def test_students_see_the_page_that_they_vote_on_and_a_changed_page_gets_a_new_v
     assert read(student, classroom.url).select_one(".poll-question .pdf-page img")["alt"] == "Nacks"
 
 
-@pytest.mark.parametrize("answer", ["  - ANSWER", "\nANSWER"], ids=["explanation", "other text"])
+@pytest.mark.parametrize(
+    "answer",
+    ["  - ANSWER", "\nANSWER", "  - ANSWER\n\n? Second?\n- C\n- D"],
+    ids=["explanation", "other text", "above another question"],
+)
 def test_the_handout_lacks_the_text_below_a_pages_question(app, answer):
     teacher = sign_in(app)
     url = upload_with_question(teacher, "Acks", f"{answer}\n\n---\nNEXT\n")
