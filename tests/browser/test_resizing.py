@@ -312,14 +312,35 @@ def test_turning_a_tablet_upright_keeps_the_controls_of_a_first_scene(open_chapt
 
 
 @pytest.mark.slow
-def test_widening_above_the_stage_keeps_the_run(open_chapter: OpenChapter) -> None:
-    page = open_chapter(RUN, UPRIGHT_TABLET)
+@pytest.mark.parametrize(("top_px", "is_kept"), [(450, True), (1000, False)], ids=["in view", "out of view"])
+def test_widening_above_the_stage_keeps_its_run_while_it_is_in_view(
+    open_chapter: OpenChapter, top_px: int, is_kept: bool
+) -> None:
+    page = open_chapter("/redelivery?scene=redelivery", HALF_SCREEN)
     before = run_and_step(page)
-    read(page, ".scene:has(+ .scene.current) > .prose > p:not(.kicker)")
+    page.locator(".scene.current").evaluate(
+        "(scene, px) => scrollBy(0, scene.getBoundingClientRect().top - px)", top_px
+    )
+    wait_for_scrolling(page)
 
-    resize(page, SIDEWAYS_TABLET)
+    resize(page, MONITOR)
 
-    assert run_and_step(page) == before
+    assert (run_and_step(page) == before) == is_kept
+    expect(page.locator(".receded")).to_have_count(0)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("control", ["#panel select", "[data-testid=forward]"], ids=["setting", "step"])
+def test_scrolling_on_from_the_stage_makes_the_paragraph_the_place(open_chapter: OpenChapter, control: str) -> None:
+    page = open_chapter("/dead-letters?tab=settings")
+    page.locator(control).first.click()
+    page.keyboard.press("Escape")
+    wait_for_scrolling(page)
+    paragraph = read(page, ".scene.current > .prose > p:has-text('tells the worker')")
+
+    resize(page, ViewportSize(width=640, height=585))
+
+    expect_on_screen(paragraph)
 
 
 @pytest.mark.slow

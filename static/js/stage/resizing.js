@@ -3,7 +3,7 @@
 // The text has already moved by the time a resize is reported, so the place is noted beforehand. A resize never counts
 // as a new place, which is why a drag out and back ends where it began.
 
-import { findAll, listen, passageAfter, sceneAtReadingLine, sceneOf, scenes, sideBySide } from "./page.js";
+import { findAll, listen, passageAfter, sceneAtReadingLine, sceneOf, sideBySide, slot } from "./page.js";
 import { afterResize } from "./scene-rules.js";
 import { dispatch, getState } from "./state.js";
 import { alignTop, holdReading } from "./viewport.js";
@@ -31,6 +31,8 @@ let isScrolling = false;
 let lastY = scrollY;
 /** Whether the page is still where a resize left it. */
 let isAtResize = false;
+/** Whether the reader has clicked or typed on the stage, and hasn't scrolled since. */
+let isUsingStage = false;
 
 /** A browser may scroll, or fire a timer, before it reports a resize. So call this before measuring the page. */
 export function undoResize() {
@@ -45,8 +47,7 @@ export function undoResize() {
   isAtResize = true;
   if (isScrolling) return; // The stage will follow the reader when they stop.
   const hasWidened = size.isSideBySide && !before.isSideBySide;
-  const isPastStage = scenes.indexOf(reading.scene) > scenes.indexOf(getState().wantedScene);
-  dispatch(afterResize, { atLine: sceneAtReadingLine(), widenedAt: hasWidened && isPastStage ? reading.scene : null });
+  dispatch(afterResize, { atLine: sceneAtReadingLine(), widenedAt: hasWidened ? reading.scene : null });
 }
 
 /** Scrolling ends a glide, so a reader who is on the way from Continue goes straight to its passage. */
@@ -58,7 +59,7 @@ function restoreReading() {
 
 export function noteReading() {
   undoResize();
-  reading = holdReading(getState());
+  reading = holdReading(getState(), isUsingStage);
   scrolledPx = 0;
   isScrolling = false;
   lastY = scrollY;
@@ -87,12 +88,13 @@ export function onScroll(listener) {
     undoResize();
     if (isAtResize && Math.abs(scrollY - lastY) < ROUNDING_PX) return;
     isScrolling ||= scrollY !== lastY;
+    isUsingStage &&= !isScrolling;
     scrolledPx += scrollY - lastY;
     lastY = scrollY;
     isAtResize = false;
     // In another layout, the same distance leads somewhere else, so a long scroll can't wait until it stops.
     if (Math.abs(scrolledPx) > size.height / 2) {
-      reading = holdReading({ ...getState(), wantedScene: sceneAtReadingLine() });
+      reading = holdReading({ ...getState(), wantedScene: sceneAtReadingLine() }, false);
       scrolledPx = 0;
     }
     listener();
@@ -100,7 +102,10 @@ export function onScroll(listener) {
 }
 
 listen(window, "resize", undoResize);
-listen(document, "input", ({ target }) => target.closest("#panel") && noteReading());
+listen(slot, "click input", () => {
+  isUsingStage = true;
+  noteReading();
+});
 
 // A verdict or an opened explanation moves the text without any scrolling.
 const textObserver = new ResizeObserver(() => {
