@@ -399,3 +399,16 @@ def test_turning_a_phone_during_playback_switches_the_diagram(open_chapter: Open
     expect(page.get_by_test_id("play")).to_have_text("Pause")
     expect(page.locator("#stage .diagram > svg.tall")).to_be_visible()
     expect(page.get_by_test_id("play")).to_be_in_viewport(ratio=0.95)
+
+
+@pytest.mark.slow
+def test_narrowing_keeps_the_controls_after_an_arrow_key_and_a_nudge(open_chapter: OpenChapter) -> None:
+    page = open_chapter(RUN)
+    page.keyboard.press("ArrowRight")
+    expect(page.locator("#step-number")).not_to_have_text("2")
+    page.evaluate("scrollBy(0, 40)")
+    wait_for_scrolling(page)
+
+    resize(page, ViewportSize(width=640, height=585))
+
+    expect(page.get_by_test_id("play")).to_be_in_viewport(ratio=0.95)

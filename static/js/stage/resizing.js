@@ -9,6 +9,7 @@ import { dispatch, getState } from "./state.js";
 import { alignTop, holdReading } from "./viewport.js";
 
 const ROUNDING_PX = 2; // Firefox can move the page by a pixel, a frame after a script has scrolled it.
+const NUDGE_PX = 100; // A shorter scroll doesn't mean that the reader has left the stage for the text.
 
 const touchScreen = matchMedia("(pointer: coarse)");
 const passages = findAll(".lesson .prose");
@@ -31,8 +32,8 @@ let isScrolling = false;
 let lastY = scrollY;
 /** Whether the page is still where a resize left it. */
 let isAtResize = false;
-/** Whether the reader has clicked or typed on the stage, and hasn't scrolled since. */
-let isUsingStage = false;
+/** @type {?number} Where the page was when the reader last used the stage, unless they have scrolled on since. */
+let usedStageAtY = null;
 
 /** A browser may scroll, or fire a timer, before it reports a resize. So call this before measuring the page. */
 export function undoResize() {
@@ -59,7 +60,7 @@ function restoreReading() {
 
 export function noteReading() {
   undoResize();
-  reading = holdReading(getState(), isUsingStage);
+  reading = holdReading(getState(), usedStageAtY !== null);
   scrolledPx = 0;
   isScrolling = false;
   lastY = scrollY;
@@ -88,7 +89,7 @@ export function onScroll(listener) {
     undoResize();
     if (isAtResize && Math.abs(scrollY - lastY) < ROUNDING_PX) return;
     isScrolling ||= scrollY !== lastY;
-    isUsingStage &&= !isScrolling;
+    if (usedStageAtY !== null && Math.abs(scrollY - usedStageAtY) > NUDGE_PX) usedStageAtY = null;
     scrolledPx += scrollY - lastY;
     lastY = scrollY;
     isAtResize = false;
@@ -103,8 +104,11 @@ export function onScroll(listener) {
 
 listen(window, "resize", undoResize);
 listen(slot, "click input", () => {
-  isUsingStage = true;
+  usedStageAtY = scrollY;
   noteReading();
+});
+listen(document, "stage:before-change", ({ detail: { source } }) => {
+  if (source && slot.contains(source)) usedStageAtY = scrollY; // as after an arrow key, which is no click
 });
 
 // A verdict or an opened explanation moves the text without any scrolling.
