@@ -22,18 +22,18 @@ LOYALTY = SUBSCRIBERS["loyalty"].target
 def lay_out_rows() -> tuple[Layout, Layout]:
     """Return the wide and tall layouts with a row for each subscriber. A shared queue spans all three rows."""
     wide: dict[str, Area] = {RELAY: (0, 130, 150, 42), "jobs": (200, 0, 190, 302)}
-    tall: dict[str, Area] = {RELAY: (0, 0, 150, 42), "jobs": (0, 66, 170, 492)}
+    tall: dict[str, Area] = {RELAY: (0, 0, 150, 42), "jobs": (0, 66, 170, 482)}
     routes: dict[str, list[Point]] = {}
     for row, (name, subscriber) in enumerate(SUBSCRIBERS.items()):
         worker = worker_name(name)
         y = row * 102
         wide |= {name: (182, y, 252, 98), worker: (490, y, 108, 98), subscriber.target: (622, y, 178, 98)}
-        y = 50 + row * 168
-        height = 94 if subscriber.target == LOYALTY else 84  # The points and their time need a line each.
+        y = 50 + row * 163
+        height = 94 if subscriber.target == LOYALTY else 79  # The points and their time need a line each.
         tall |= {name: (14, y, 180, 78 + height), worker: (244, y, 116, 62)}
         tall[subscriber.target] = (208, y + 78, 152, height)
         routes[f"{RELAY}>{name}"] = [(3, 42), (3, y + 54), (14, y + 54)]
-    return Layout(800, 302, wide), Layout(360, 558, tall, routes)
+    return Layout(800, 302, wide), Layout(360, 548, tall, routes)
 
 
 ROWS = lay_out_rows()
