@@ -7,6 +7,7 @@ import re
 
 from webapp.classroom.slides import plan_markup
 from webapp.classroom.slides.plan_leaks import MARK
+from webapp.classroom.slides.plan_lines import OPTION
 from webapp.classroom.slides.reader.cursor import Cursor
 
 CODE = "`[^`]++`"
@@ -15,7 +16,19 @@ ONLY_CLASSES = rf"(?<=[^{{])(?={plan_markup.CLASS_LIST})"  # As in "The worker {
 PANDOC = re.compile(rf"{CODE}|(?:{TEXT}|{ONLY_CLASSES})\{{(?P<attributes>(?:[.#]|[\w-]++=)[^{{}}]{{1,200}}+)\}}")
 HTML = re.compile(rf"{CODE}|<span\s(?P<attributes>[^<>]{{1,200}}+)>(?P<text>.{{0,200}}?)</span>")
 REMARK = re.compile(rf"{CODE}|(?<![\w.)\]{{])(?P<attributes>(?:\.[A-Za-z][\w-]*+){{1,9}}){TEXT}")
-STARTS_VISIBLE = re.compile(r"\.(?:highlight-|strike|grow|shrink|(?:semi-)?fade-out)")  # These fragments of reveal.js.
+# These fragments of reveal.js.
+STARTS_VISIBLE = re.compile(r"""[.\s"'](?:highlight-|strike|grow|shrink|(?:semi-)?fade-out)""")
+
+
+def find_pausing_tag(cursor: Cursor, line: str) -> int | None:
+    """Return the index of a line's first tag that is a pause, other than an option's span that starts visible."""
+
+    def blank_out(span: re.Match[str]) -> str:
+        is_visible = span["attributes"] and STARTS_VISIBLE.search(span["attributes"]) and "<" not in span["text"]
+        return " " * len(span[0]) if is_visible else span[0]
+
+    is_option = cursor.dialect.is_deck and OPTION.fullmatch(line)
+    return plan_markup.find_pausing_tag(HTML.sub(blank_out, line) if is_option else line)
 
 
 def find_pause(cursor: Cursor, option: str) -> int | None:
