@@ -29,7 +29,7 @@ def lay_out_rows() -> tuple[Layout, Layout]:
         y = row * 102
         wide |= {name: (182, y, 252, 98), worker: (490, y, 108, 98), subscriber.target: (622, y, 178, 98)}
         y = 50 + row * 163
-        height = 94 if subscriber.target == LOYALTY else 79  # The points and their time need a line each.
+        height = 94 if subscriber.target == LOYALTY else 80  # The points and their time need a line each.
         tall |= {name: (14, y, 180, 78 + height), worker: (244, y, 116, 62)}
         tall[subscriber.target] = (208, y + 78, 152, height)
         routes[f"{RELAY}>{name}"] = [(3, 42), (3, y + 54), (14, y + 54)]

@@ -4,6 +4,7 @@ from lessons.authoring.subscribers import SUBSCRIBERS
 from lessons.catalog import contents
 from lessons.chapters.c08_fan_out.diagram import result_box
 from lessons.simulation import facts
+from webapp.stage.svg import render_picture
 
 
 def play(name, **settings):
@@ -101,3 +102,11 @@ def test_each_result_says_when_it_arrived_or_how_many_times(name, settings, note
     assert [(card.label, card.note) for card in cards] == [
         *zip(["receipt", "parcel", "204 points"], notes, strict=True)
     ]
+
+
+@pytest.mark.parametrize("layout", ["wide", "tall"])
+@pytest.mark.parametrize(("subscriber", "missing"), [("email", "no receipt"), ("warehouse", "no parcel")])
+def test_a_service_that_is_down_has_room_to_say_what_is_missing(layout, subscriber, missing):
+    run = play("queue-each", subscriber=subscriber, duration_ms=60_000)
+
+    assert missing in render_picture(run.scenario.diagram(run.end), layout, action_url=lambda action: "")
