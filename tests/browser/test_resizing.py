@@ -361,6 +361,8 @@ def test_a_resize_on_the_way_from_continue_ends_at_the_next_scene(open_page: Ope
     page.locator(".scene.current .continue a").click()
     second = page.get_by_test_id("scene").nth(1)
     expect(second.get_by_test_id("stage")).to_be_visible()
+    for _ in range(2):  # The first event can be for a move from before the scene was loaded.
+        page.evaluate("new Promise((resolve) => addEventListener('scroll', () => resolve(), { once: true }))")
 
     resize(page, FULL_SCREEN)
 
@@ -407,6 +409,38 @@ def test_narrowing_keeps_the_controls_after_an_arrow_key_and_a_nudge(open_chapte
     page.keyboard.press("ArrowRight")
     expect(page.locator("#step-number")).not_to_have_text("2")
     page.evaluate("scrollBy(0, 40)")
+    wait_for_scrolling(page)
+
+    resize(page, ViewportSize(width=640, height=585))
+
+    expect(page.get_by_test_id("play")).to_be_in_viewport(ratio=0.95)
+
+
+def test_a_nudge_into_the_next_scene_leaves_the_stage_for_the_text(open_chapter: OpenChapter) -> None:
+    page = open_chapter("/fan-out")
+    scene = page.locator(".scene").nth(1)
+    scene.evaluate("(scene) => scrollBy(0, scene.getBoundingClientRect().top - innerHeight)")
+    for _ in range(10):
+        page.keyboard.press("ArrowRight")
+        wait_for_scrolling(page)
+        page.evaluate("scrollBy(0, 80)")
+        wait_for_scrolling(page)
+        if scene.locator("#stage").count():
+            break
+    expect(scene.locator("#stage")).to_be_visible()
+
+    resize(page, ViewportSize(width=640, height=585))
+
+    expect_on_screen(scene.locator(".prose > p:not(.kicker)").first)
+
+
+@pytest.mark.slow
+def test_scrolling_that_a_resize_did_is_no_part_of_a_nudge(open_chapter: OpenChapter) -> None:
+    page = open_chapter(RUN, MONITOR)
+    page.get_by_role("link", name="Next step").click()
+    expect(page.locator("#step-number")).not_to_have_text("2")
+    resize(page, DESKTOP)
+    page.evaluate("scrollBy(0, 10)")
     wait_for_scrolling(page)
 
     resize(page, ViewportSize(width=640, height=585))

@@ -43,6 +43,7 @@ export function undoResize() {
   if (!reading || (isSameWidth && size.height === before.height)) return;
   const isBarOrKeyboard = isSameWidth && touchScreen.matches;
   if (!isBarOrKeyboard) restoreReading();
+  if (usedStageAtY !== null) usedStageAtY += scrollY - lastY;
   lastY = scrollY;
   textHeight = measureText();
   isAtResize = true;
@@ -60,6 +61,7 @@ function restoreReading() {
 
 export function noteReading() {
   undoResize();
+  if (getState().wantedScene !== getState().scene) usedStageAtY = null; // Even a nudge can reach another scene.
   reading = holdReading(getState(), usedStageAtY !== null);
   scrolledPx = 0;
   isScrolling = false;
