@@ -303,3 +303,12 @@ def test_a_runs_file_shows_three_rows_of_its_log_on_a_phone(export, open_file, p
 
     for row in page.get_by_test_id("log").locator("li").all()[-3:]:
         expect(row).to_be_in_viewport(ratio=0.95)
+
+
+def test_an_explanation_is_closer_to_its_own_option_than_to_the_next(export, open_file, tmp_path):
+    (tmp_path / "vote.md").write_text("# T\n\n## Acks\n? When?\n- Before\n  No\n- [x] After\n  Yes\n")
+    page = open_file(export(tmp_path / "vote.md"), js=False)
+
+    option, explanation, following, _ = (p.bounding_box()["y"] for p in page.locator(".paper .slide-text > p").all())
+
+    assert following - explanation > explanation - option + 4
