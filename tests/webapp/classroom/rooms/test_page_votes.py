@@ -40,15 +40,24 @@ def test_students_see_the_page_that_they_vote_on_and_a_changed_page_gets_a_new_v
 
 @pytest.mark.parametrize(
     "answer",
-    ["  - ANSWER", "\nANSWER", "  - ANSWER\n\n? Second?\n- C\n- D"],
-    ids=["explanation", "other text", "above another question"],
+    ["  - ANSWER", "\nANSWER", "  - ANSWER\n\n? Second?\n- C\n- D", "\n---\nANSWER"],
+    ids=["explanation", "other text", "above another question", "separated by a button"],
 )
 def test_the_handout_lacks_the_text_below_a_pages_question(app, answer):
     teacher = sign_in(app)
-    url = upload_with_question(teacher, "Acks", f"{answer}\n\n---\nNEXT\n")
+    url = upload_with_question(teacher, "Acks", f"{answer}\n\n## Next\nNEXT\n")
     classroom = start_class(app, teacher, url.rpartition("/")[2])
     classroom.advance_to("wrap_up")
 
     handout = classroom.page("handout")
 
     assert ("Why?" in handout, "ANSWER" in handout, "NEXT" in handout) == (True, False, True)
+
+
+def test_an_export_prints_the_text_below_a_pages_question_with_the_answers(app):
+    teacher = sign_in(app)
+    name = upload_with_question(teacher, "Acks", "  - BECAUSE").rpartition("/")[2]
+
+    paper = read(teacher, f"/teach/plans/{name}/plan.html").select_one(".paper").text
+
+    assert paper.index("Answers") < paper.index("Answer: B. B") < paper.index("BECAUSE")

@@ -218,6 +218,40 @@ def test_notes_and_delete_work_on_a_page_with_explained_options():
         after(deletions.delete, 1)
 
 
+def replace_without_page_2(draft, _index):
+    ranges = list_ranges(split_blocks(draft.text)[1])
+    pages = PDFS["a.pdf"]
+    text = Replacement(draft.text, ranges, pages, pages).write("a.pdf", Answers({2: 0}, {1, 3, 4, 5, 6, 7, 8}, {2}))
+    return slide_edits.Edit((slide_edits.Change(0, len(draft.text), text),))
+
+
+@pytest.mark.parametrize("below", ["\n  Yes", "\n  - Yes", "\n\nYes"])
+@pytest.mark.parametrize(
+    ("button", "arguments"),
+    [
+        (page_edits.leave_out, [7]),
+        (page_edits.move, [2, 5]),
+        (partial(explained_pages.press, slide_edits.add_note), [2]),
+        (lambda draft, index: replace_with_itself(draft, index), [0]),
+        (replace_without_page_2, [0]),
+    ],
+    ids=["leave out", "move", "add notes", "replace", "replace, page gone"],
+)
+def test_no_button_lets_a_handout_print_the_text_below_a_pages_question(button, arguments, below):
+    edited = press(write(f"1-2\n\n{QUESTION}{below}", "3-8"), button, *arguments)
+
+    items = lesson_plans.parse(edited, PDFS).items
+
+    assert [Markup(item.html).striptags() for item in items if item.is_below_page_question] == ["Yes"]
+
+
+@pytest.mark.parametrize("slide", ["## Title\nText", f"---\nText\n\n{QUESTION}", "---\n<!-- /retries -->\nText", "3"])
+def test_a_handout_keeps_any_other_slide_after_a_pages_question(slide):
+    items = lesson_plans.parse(write(f"1-2\n\n{QUESTION}", slide, "---\nLater"), PDFS).items
+
+    assert not items[2].is_below_page_question
+
+
 def test_an_addition_to_a_page_with_explained_options_changes_no_other_page_and_takes_the_cursor():
     question = "? Why?\n- A\n  - No\n- [x] B"
     text = write(f"1\n\n{question}", f"2\n\n{question}", f"3-8\n\n{question}")
