@@ -16,15 +16,14 @@ ONLY_CLASSES = rf"(?<=[^{{])(?={plan_markup.CLASS_LIST})"  # As in "The worker {
 PANDOC = re.compile(rf"{CODE}|(?:{TEXT}|{ONLY_CLASSES})\{{(?P<attributes>(?:[.#]|[\w-]++=)[^{{}}]{{1,200}}+)\}}")
 HTML = re.compile(rf"{CODE}|<span\s(?P<attributes>[^<>]{{1,200}}+)>(?P<text>.{{0,200}}?)</span>")
 REMARK = re.compile(rf"{CODE}|(?<![\w.)\]{{])(?P<attributes>(?:\.[A-Za-z][\w-]*+){{1,9}}){TEXT}")
-# These fragments of reveal.js.
-STARTS_VISIBLE = re.compile(r"""[.\s"'](?:highlight-|strike|grow|shrink|(?:semi-)?fade-out)""")
+STARTS_VISIBLE = re.compile(r"highlight-(?:current-)?(?:red|green|blue)|strike|grow|shrink|(?:semi-)?fade-out")
 
 
 def find_pausing_tag(cursor: Cursor, line: str) -> int | None:
     """Return the index of a line's first tag that is a pause, other than an option's span that starts visible."""
 
     def blank_out(span: re.Match[str]) -> str:
-        is_visible = span["attributes"] and STARTS_VISIBLE.search(span["attributes"]) and "<" not in span["text"]
+        is_visible = span["attributes"] and _starts_visible(span["attributes"]) and "<" not in span["text"]
         return " " * len(span[0]) if is_visible else span[0]
 
     is_option = cursor.dialect.is_deck and OPTION.fullmatch(line)
@@ -34,7 +33,7 @@ def find_pausing_tag(cursor: Cursor, line: str) -> int | None:
 def find_pause(cursor: Cursor, option: str) -> int | None:
     """Return the index of an option's first span that is a pause, such as `[text]{.fragment}`."""
     spans = (span for pattern in _list_patterns(cursor) for span in pattern.finditer(option) if span["attributes"])
-    hidden = (span for span in spans if not STARTS_VISIBLE.search(span["attributes"]))
+    hidden = (span for span in spans if not _starts_visible(span["attributes"]))
     return min((span.start() for span in hidden if plan_markup.PAUSING_CLASS.search(span["attributes"])), default=None)
 
 
@@ -54,6 +53,12 @@ def remove(cursor: Cursor, option: str) -> str:
     for pattern in _list_patterns(cursor) * 2:  # One span can be inside another.
         option = pattern.sub(unwrap, option)
     return option.strip()
+
+
+def _starts_visible(attributes: str) -> bool:
+    """Return whether reveal.js shows a fragment before its press. The attributes are HTML's or Pandoc's."""
+    classes = re.findall(r"\.([\w-]+)", attributes) + plan_markup.parse_attributes(attributes).get("class", "").split()
+    return "fade-in" not in classes and any(map(STARTS_VISIBLE.fullmatch, classes))
 
 
 def _list_patterns(cursor: Cursor) -> list[re.Pattern[str]]:
