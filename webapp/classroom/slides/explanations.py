@@ -6,6 +6,7 @@ from itertools import groupby, takewhile
 from webapp.classroom.slides.plan_blocks import OwnQuestion
 from webapp.classroom.slides.plan_lines import LIST_ITEM, Line
 from webapp.classroom.slides.plan_syntax import defines_link
+from webapp.classroom.slides.slide_html import OPTION_LABEL
 from webapp.classroom.slides.slide_pauses import BLOCK_STARTS
 
 CHECKBOX = re.compile(r"^\[[ x]?\]\s*")
@@ -30,10 +31,10 @@ def label(below: list[Line], question: OwnQuestion) -> list[Line]:
 
 
 def _write_label(index: int, option: str) -> str:
-    """Return Markdown such as "<b>B. The worker</b>". As in the vote, an option's only markup is backticks."""
+    """Return Markdown for a label such as "B. The worker". As in the vote, an option's only markup is backticks."""
     escaped = PUNCTUATION.sub(lambda sign: f"&#{ord(sign[0])};", CHECKBOX.sub("", option))
     text = CODE_SPAN.sub(r"<code>\1</code>", escaped)
-    return f"<b>{chr(ord('A') + index)}. {text}</b>"
+    return f"{OPTION_LABEL}{chr(ord('A') + index)}. {text}</b>"
 
 
 def _outdent(lines: list[Line], first: Line) -> list[Line]:

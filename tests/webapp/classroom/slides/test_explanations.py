@@ -26,7 +26,7 @@ def test_an_explanation_follows_its_options_letter_and_text(start):
 def test_the_option_looks_as_it_did_in_the_vote(option):
     label = parse_html(steps(f"{PLAN}? Who?\n- {option}\n  No\n- B")[-1]).b
 
-    assert label == parse_html(f"<b>A. {format_text(option)}</b>").b
+    assert label == parse_html(f'<b class="option-label">A. {format_text(option)}</b>').b
 
 
 @pytest.mark.parametrize(

@@ -172,7 +172,9 @@ def test_an_explanation_keeps_its_layout_whatever_its_margin(margin):
     explanation = "\n".join(margin + line for line in lines)
     unindented = "\n".join(["<b>A. A</b>", "", *lines])
 
-    assert steps(f"{PLAN}? Who?\n- A\n{explanation}\n- B") == steps(f"{PLAN}? Who?\n- A\n- B\n\n{unindented}")
+    shown = [html.replace(' class="option-label"', "") for html in steps(f"{PLAN}? Who?\n- A\n{explanation}\n- B")]
+
+    assert shown == steps(f"{PLAN}? Who?\n- A\n- B\n\n{unindented}")
 
 
 def test_a_listing_under_an_option_does_not_end_the_options():
@@ -255,6 +257,8 @@ def test_other_bullets_in_notes_are_only_notes(rest):
             PAUSE_IN_QUESTION,
         ),
         ('The worker <b class="fragment highlight-green">is right</b>', "The worker", PAUSE_IN_QUESTION),
+        ('The worker <span class="fragment highlight-box" title="to grow">yes</span>', "The worker", PAUSE_IN_QUESTION),
+        ("The worker [is right]{.fragment .fade-in .highlight-red}", "The worker", PAUSE_IN_QUESTION),
         ("The worker [is right]{.hidden}", "The worker", STAYS_HIDDEN),
         ("The worker [is right]{.notes}", "The worker", STAYS_HIDDEN),
         *((text, text, None) for text in ("`[A]{.b}`", "[0-9]{3}", "{{.Name}}", "{.name}", ".items[0]", "<span>")),
