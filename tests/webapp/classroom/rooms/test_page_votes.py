@@ -54,9 +54,10 @@ def test_the_handout_lacks_the_text_below_a_pages_question(app, answer):
     assert ("Why?" in handout, "ANSWER" in handout, "NEXT" in handout) == (True, False, True)
 
 
-def test_an_export_prints_the_text_below_a_pages_question_with_the_answers(app):
+@pytest.mark.parametrize("more", ["", "\n\n? Second?\n- C\n- D"])
+def test_an_export_prints_the_text_below_a_pages_question_with_the_answers(app, more):
     teacher = sign_in(app)
-    name = upload_with_question(teacher, "Acks", "  - BECAUSE").rpartition("/")[2]
+    name = upload_with_question(teacher, "Acks", f"  - BECAUSE{more}").rpartition("/")[2]
 
     paper = read(teacher, f"/teach/plans/{name}/plan.html").select_one(".paper").text
 

@@ -232,12 +232,13 @@ def replace_without_page_2(draft, _index):
         (page_edits.leave_out, [7]),
         (page_edits.move, [2, 5]),
         (partial(explained_pages.press, slide_edits.add_note), [2]),
+        (partial(explained_pages.press, partial(slide_edits.add_slide, slide=slide_edits.TEMPLATES["slide"])), [2]),
         (lambda draft, index: replace_with_itself(draft, index), [0]),
         (replace_without_page_2, [0]),
     ],
-    ids=["leave out", "move", "add notes", "replace", "replace, page gone"],
+    ids=["leave out", "move", "add notes", "add a slide", "replace", "replace, page gone"],
 )
-def test_no_button_lets_a_handout_print_the_text_below_a_pages_question(button, arguments, below):
+def test_the_text_below_a_pages_question_stays_out_of_the_handout_after_a_button(button, arguments, below):
     edited = press(write(f"1-2\n\n{QUESTION}{below}", "3-8"), button, *arguments)
 
     items = lesson_plans.parse(edited, PDFS).items
@@ -245,11 +246,19 @@ def test_no_button_lets_a_handout_print_the_text_below_a_pages_question(button, 
     assert [Markup(item.html).striptags() for item in items if item.is_below_page_question] == ["Yes"]
 
 
-@pytest.mark.parametrize("slide", ["## Title\nText", f"---\nText\n\n{QUESTION}", "---\n<!-- /retries -->\nText", "3"])
-def test_a_handout_keeps_any_other_slide_after_a_pages_question(slide):
-    items = lesson_plans.parse(write(f"1-2\n\n{QUESTION}", slide, "---\nLater"), PDFS).items
+@pytest.mark.parametrize(
+    "slides",
+    [
+        ["## Title\nText"],
+        ["---\n<!-- /retries -->\nText"],
+        ["3", "---\nText"],
+        ["3", f"## Quiz\n{QUESTION}", "---\nText"],
+    ],
+)
+def test_a_handout_keeps_the_other_slides_after_a_pages_question(slides):
+    items = lesson_plans.parse(write(f"1-2\n\n{QUESTION}", *slides), PDFS).items
 
-    assert not items[2].is_below_page_question
+    assert not any(item.is_below_page_question for item in items)
 
 
 def test_an_addition_to_a_page_with_explained_options_changes_no_other_page_and_takes_the_cursor():
