@@ -81,6 +81,7 @@ def _add_at_slide(addition: str, run: str, draft: Draft, index: int) -> Edit:
         return slide_edits.add_page_question(draft, index)
     if addition == "note":
         return slide_edits.add_note(draft, index)
+    index = draft.skip_explanations(index)
     if addition == "run":
         return run_edits.add_run(draft, index, run)
     return slide_edits.add_slide(draft, index, slide_edits.TEMPLATES[addition])

@@ -62,3 +62,16 @@ def test_an_export_prints_the_text_below_a_pages_question_with_the_answers(app, 
     paper = read(teacher, f"/teach/plans/{name}/plan.html").select_one(".paper").text
 
     assert paper.index("Answers") < paper.index("Answer: B. B") < paper.index("BECAUSE")
+
+
+@pytest.mark.parametrize(("addition", "start"), [("slide", "## Your title"), ("question", "## A question")])
+def test_a_slide_added_after_a_page_follows_its_explanations(app, addition, start):
+    teacher = sign_in(app)
+    name = upload_with_question(teacher, "Acks").rpartition("/")[2]
+    text = "# lecture\n\n---\n![](lecture.pdf#page=1)\n\n? Why?\n- A\n- [x] B\n  - BECAUSE\n"
+
+    edit = teacher.post(f"/teach/plans/edit?id={name}", data={"plan": text, "add": addition, "after": 1})
+
+    (change,) = edit.json["changes"]
+    edited = text[: change["start"]] + change["text"] + text[change["end"] :]
+    assert edited.index("BECAUSE") < edited.index(start)

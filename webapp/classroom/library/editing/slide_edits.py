@@ -122,6 +122,10 @@ class Draft:
             min([next_start, *(start for start in self._hidden_starts if start > self.slides[index].line_number)]) - 1
         )
 
+    def skip_explanations(self, index: int) -> int:
+        """Return the index of the slide with the text below this slide's question, if there is one, or else `index`."""
+        return index + any(slide.is_below_page_question for slide in self.slides[index + 1 : index + 2])
+
     def is_hidden(self, line_number: int) -> bool:
         """Return whether a line is part of a hidden slide."""
         index = self.find_slide(line_number)

@@ -221,7 +221,7 @@ def test_notes_and_delete_work_on_a_page_with_explained_options():
 def replace_without_page_2(draft, _index):
     ranges = list_ranges(split_blocks(draft.text)[1])
     pages = PDFS["a.pdf"]
-    text = Replacement(draft.text, ranges, pages, pages).write("a.pdf", Answers({2: 0}, {1, 3, 4, 5, 6, 7, 8}, {2}))
+    text = Replacement(draft.text, ranges, pages, pages).write("a.pdf", Answers({2: 0, 8: 8}, set(), {2}))
     return slide_edits.Edit((slide_edits.Change(0, len(draft.text), text),))
 
 
@@ -232,14 +232,25 @@ def replace_without_page_2(draft, _index):
         (page_edits.leave_out, [7]),
         (page_edits.move, [2, 5]),
         (partial(explained_pages.press, slide_edits.add_note), [2]),
-        (partial(explained_pages.press, partial(slide_edits.add_slide, slide=slide_edits.TEMPLATES["slide"])), [2]),
+        (page_edits.move, [10, 2]),
+        (page_edits.move, [9, 2]),
+        (page_edits.move, [3, 2]),
         (lambda draft, index: replace_with_itself(draft, index), [0]),
         (replace_without_page_2, [0]),
     ],
-    ids=["leave out", "move", "add notes", "add a slide", "replace", "replace, page gone"],
+    ids=[
+        "leave out",
+        "move",
+        "add notes",
+        "slide to it",
+        "page's slides to it",
+        "to itself",
+        "replace",
+        "replace, page gone",
+    ],
 )
 def test_the_text_below_a_pages_question_stays_out_of_the_handout_after_a_button(button, arguments, below):
-    edited = press(write(f"1-2\n\n{QUESTION}{below}", "3-8"), button, *arguments)
+    edited = press(write(f"1-2\n\n{QUESTION}{below}", "3-8", "## End"), button, *arguments)
 
     items = lesson_plans.parse(edited, PDFS).items
 
@@ -249,7 +260,8 @@ def test_the_text_below_a_pages_question_stays_out_of_the_handout_after_a_button
 @pytest.mark.parametrize(
     "slides",
     [
-        ["## Title\nText"],
+        ["## Title\nText", "---\nText"],
+        [f"---\nText\n\n{QUESTION}"],
         ["---\n<!-- /retries -->\nText"],
         ["3", "---\nText"],
         ["3", f"## Quiz\n{QUESTION}", "---\nText"],
