@@ -40,8 +40,14 @@ def test_students_see_the_page_that_they_vote_on_and_a_changed_page_gets_a_new_v
 
 @pytest.mark.parametrize(
     "answer",
-    ["  - ANSWER", "\nANSWER", "  - ANSWER\n\n? Second?\n- C\n- D", "\n---\nANSWER"],
-    ids=["explanation", "other text", "above another question", "separated by a button"],
+    [
+        "  - ANSWER",
+        "\nANSWER",
+        "  - ANSWER\n\n? Second?\n- C\n- D",
+        "\n---\nANSWER",
+        "\n---\nANSWER\n\n? Second?\n- C\n- D",
+    ],
+    ids=["explanation", "other text", "above another question", "separated by a button", "both"],
 )
 def test_the_handout_lacks_the_text_below_a_pages_question(app, answer):
     teacher = sign_in(app)

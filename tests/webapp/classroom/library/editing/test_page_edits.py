@@ -261,7 +261,7 @@ def test_the_text_below_a_pages_question_stays_out_of_the_handout_after_a_button
     "slides",
     [
         ["## Title\nText", "---\nText"],
-        [f"---\nText\n\n{QUESTION}"],
+        ["3", f"---\n{QUESTION}", f"---\nText\n\n{QUESTION}"],
         ["---\n<!-- /retries -->\nText"],
         ["3", "---\nText"],
         ["3", f"## Quiz\n{QUESTION}", "---\nText"],
