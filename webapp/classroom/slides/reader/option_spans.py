@@ -19,7 +19,7 @@ REMARK = re.compile(rf"{CODE}|(?<![\w.)\]{{])(?P<attributes>(?:\.[A-Za-z][\w-]*+
 STARTS_VISIBLE = re.compile(r"highlight-(?:current-)?(?:red|green|blue)|strike|grow|shrink|(?:semi-)?fade-out")
 
 
-def find_pausing_tag(cursor: Cursor, line: str) -> int | None:
+def find_tag_that_cuts(cursor: Cursor, line: str) -> int | None:
     """Return the index of a line's first tag that is a pause, other than an option's span that starts visible."""
 
     def blank_out(span: re.Match[str]) -> str:

@@ -422,3 +422,10 @@ def test_leave_out_hands_over_notes_that_a_plan_has_in_an_aside():
     _opening, first, third = Draft(press(text, page_edits.leave_out, 2), PDFS).slides
 
     assert ("MOVES" in first.notes_text, "MOVES" in first.screen_text, third.notes) == (True, False, [])
+
+
+@pytest.mark.parametrize("explanation", ["", "\n  - Yes"])
+def test_move_does_not_take_the_next_question_for_a_pages_explanations(explanation):
+    text = write(f"1-2\n\n{QUESTION}", f"---\n{QUESTION}{explanation}", "3-8", "## End")
+
+    assert Draft(press(text, page_edits.move, 10, 2), PDFS).slides[3].title == "End"
